@@ -29,11 +29,11 @@ public record AccessRules(Set<String> corsOrigins, Set<String> hostWhitelist) {
 
     /** Returns whether the origin may read health, version and metrics. As in etcd, all may unless some are listed. */
     public boolean allowsOrigin(String origin) {
-        return corsOrigins.isEmpty() || letsUseApi(origin);
+        return corsOrigins.isEmpty() || allowsApiOrigin(origin);
     }
 
     /** Returns whether the origin may use the JSON API, which requires a match in {@code --cors}. */
-    public boolean letsUseApi(String origin) {
+    public boolean allowsApiOrigin(String origin) {
         return corsOrigins.contains("*") || corsOrigins.contains(origin);
     }
 

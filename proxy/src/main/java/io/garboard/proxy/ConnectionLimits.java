@@ -30,8 +30,9 @@ public record ConnectionLimits(
                     + establishMillis + " ms (expected: > 0)");
         }
         if (connectionBytes <= 0 || allBytes < connectionBytes) {
-            throw new IllegalArgumentException("max-connection-buffer-bytes: " + connectionBytes
-                    + ", max-buffer-bytes: " + allBytes + " (expected: > 0, and max-buffer-bytes >= max-connection-buffer-bytes)");
+            throw new IllegalArgumentException(
+                    "max-connection-buffer-bytes: " + connectionBytes + ", max-buffer-bytes: " + allBytes
+                            + " (expected: > 0, and max-buffer-bytes >= max-connection-buffer-bytes)");
         }
     }
 

@@ -9,7 +9,7 @@ import io.garboard.proxy.call.ActiveCalls;
  */
 final class LeaderMonitor {
 
-    private static final int PATIENCE = 3;
+    private static final int CHECKS_WITHOUT_LEADER_MAX = 3;
 
     private final Member member;
     private final ActiveCalls calls;
@@ -23,7 +23,7 @@ final class LeaderMonitor {
     /** Call once per election timeout. */
     void check() {
         checksWithoutLeader = member.hasLeader() ? 0 : checksWithoutLeader + 1;
-        if (checksWithoutLeader >= PATIENCE) {
+        if (checksWithoutLeader >= CHECKS_WITHOUT_LEADER_MAX) {
             calls.leaderLost();
         }
         if (!member.unavailability().isEmpty()) {

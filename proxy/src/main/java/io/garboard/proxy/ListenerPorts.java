@@ -41,7 +41,7 @@ public final class ListenerPorts {
                     .computeIfAbsent(addressOf(url), address -> EnumSet.noneOf(SessionProtocol.class))
                     .add(url.scheme().isTls() ? SessionProtocol.HTTPS : SessionProtocol.HTTP);
         }
-        protocols.forEach((address, spoken) -> builder.port(new ServerPort(ofLibrary(address), spoken)));
+        protocols.forEach((address, spoken) -> builder.port(new ServerPort(toArmeriaAddress(address), spoken)));
     }
 
     private static SocketAddress addressOf(ListenUrl url) {
@@ -51,7 +51,7 @@ public final class ListenerPorts {
     }
 
     /** Converts to Armeria's address type, which cannot be a map key: all its unix socket addresses are equal. */
-    private static InetSocketAddress ofLibrary(SocketAddress address) {
+    private static InetSocketAddress toArmeriaAddress(SocketAddress address) {
         return address instanceof UnixDomainSocketAddress socket
                 ? DomainSocketAddress.of(socket.getPath())
                 : (InetSocketAddress) address;

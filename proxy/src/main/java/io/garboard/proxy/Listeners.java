@@ -9,8 +9,8 @@ import io.garboard.core.task.HeapBudget;
 import io.garboard.proxy.console.ConsolePages;
 import io.garboard.proxy.grpc.GrpcService;
 import io.garboard.proxy.http.ErrorPages;
-import io.garboard.proxy.http.HttpAnswers;
 import io.garboard.proxy.http.HttpEndpoints;
+import io.garboard.proxy.http.HttpResponses;
 import io.garboard.proxy.json.JsonGateway;
 import io.garboard.proxy.tls.ReloadingTls;
 import io.garboard.proxy.transport.EventLoops;
@@ -39,9 +39,9 @@ final class Listeners {
     private static final Logger LOG = LoggerFactory.getLogger(Listeners.class);
 
     /** The connection limit of the metrics listener, and of the console listener. Both have few clients. */
-    private static final int OBSERVERS_MAX = 64;
+    private static final int MONITORING_CONNECTIONS_MAX = 64;
     /** The stream limit of a metrics connection. Scrapers and probes send one request at a time. */
-    private static final long OBSERVERS_STREAMS = 16;
+    private static final long METRICS_STREAMS_MAX = 16;
 
     private final ProxyConfig config;
     private final GrpcService grpc;
@@ -50,8 +50,8 @@ final class Listeners {
     private final ConsolePages console;
     private final ScheduledExecutorService timer;
     private final OpenConnections clients;
-    private final OpenConnections observers;
-    private final OpenConnections browsers;
+    private final OpenConnections metricsConnections;
+    private final OpenConnections consoleConnections;
     private final List<Server> servers = new ArrayList<>();
     private final EventLoops eventLoops;
 
@@ -84,8 +84,10 @@ final class Listeners {
         this.http = http;
         this.console = console;
         this.clients = new OpenConnections(config.connections(), heap);
-        this.observers = new OpenConnections(config.connections().withMaxConnections(OBSERVERS_MAX));
-        this.browsers = new OpenConnections(config.connections().withMaxConnections(OBSERVERS_MAX));
+        this.metricsConnections =
+                new OpenConnections(config.connections().withMaxConnections(MONITORING_CONNECTIONS_MAX));
+        this.consoleConnections =
+                new OpenConnections(config.connections().withMaxConnections(MONITORING_CONNECTIONS_MAX));
     }
 
     /** Opens the metrics and health listener. It opens first, so that a member waiting for a quorum can be probed. */
@@ -94,8 +96,8 @@ final class Listeners {
             tls = loadTls();
             metricsUrls = open(
                     config.metricsUrls(),
-                    config.limits().withMaxConcurrentStreams(OBSERVERS_STREAMS),
-                    observers,
+                    config.limits().withMaxConcurrentStreams(METRICS_STREAMS_MAX),
+                    metricsConnections,
                     FrameService.NONE,
                     http::installMetricsAndHealth);
         } catch (IOException | RuntimeException e) {
@@ -113,10 +115,11 @@ final class Listeners {
                 if (!separateHttp) {
                     installHttp(server);
                 }
-                server.serviceUnder("/", (ctx, request) -> HttpAnswers.notFound());
+                server.serviceUnder("/", (ctx, request) -> HttpResponses.notFound());
             });
             httpUrls = open(config.httpUrls(), config.limits(), clients, FrameService.NONE, this::installHttp);
-            consoleUrls = open(config.consoleUrls(), config.limits(), browsers, FrameService.NONE, console::install);
+            consoleUrls = open(
+                    config.consoleUrls(), config.limits(), consoleConnections, FrameService.NONE, console::install);
         } catch (IOException | RuntimeException e) {
             close();
             throw e;
@@ -132,8 +135,8 @@ final class Listeners {
 
     private void checkConnections() {
         clients.check();
-        observers.check();
-        browsers.check();
+        metricsConnections.check();
+        consoleConnections.check();
     }
 
     private @Nullable ReloadingTls loadTls() throws IOException {
@@ -156,7 +159,7 @@ final class Listeners {
             return List.of();
         }
         ServerBuilder builder = Server.builder()
-                .workerGroup((connections.equals(observers) ? probeLoop : eventLoops).group(), false)
+                .workerGroup((connections.equals(metricsConnections) ? probeLoop : eventLoops).group(), false)
                 .bossGroupFactory(name -> EventLoops.acceptor(name, connections::addListeningSocket))
                 // Discard Armeria's own meters: etcd's metrics replace them.
                 .meterRegistry(new CompositeMeterRegistry())
@@ -215,7 +218,7 @@ final class Listeners {
             connectionCheck.cancel(false);
         }
         // Close the connections first, or Armeria would wait for each client to read its GOAWAY.
-        List.of(clients, observers, browsers).forEach(OpenConnections::closeAll);
+        List.of(clients, metricsConnections, consoleConnections).forEach(OpenConnections::closeAll);
         CompletableFuture.allOf(servers.stream().map(Server::stop).toArray(CompletableFuture<?>[]::new))
                 .join();
         servers.clear();

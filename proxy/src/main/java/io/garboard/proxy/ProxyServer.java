@@ -112,13 +112,13 @@ public final class ProxyServer {
         int maxMessageBytes = config.limits().maxMessageBytes();
         GrpcService grpc = new GrpcService(methods, maxMessageBytes, callers);
         JsonGateway gateway = new JsonGateway(methods, maxMessageBytes, callers, member.auth()::takesCertificates);
-        ConsolePages pages = new ConsolePages(gateway.forConsole()::answer, config);
+        ConsolePages pages = new ConsolePages(gateway.forConsole()::respond, config);
         this.http = new HttpEndpoints(
                 member,
                 config,
                 metrics,
                 new HealthMetrics(metrics.meters()),
-                encryption == null || keyring == null ? null : encryption::trouble,
+                encryption == null || keyring == null ? null : encryption::keyProblem,
                 strict -> encryption == null || (strict ? encryption.hasOpenedKeyring() : encryption.isReady()),
                 selfManagedWait);
         this.timer = ProcessThreads.timer("garboard-proxy-timer");

@@ -4,8 +4,8 @@ import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.server.Server;
 import com.linecorp.armeria.server.ServerBuilder;
-import io.garboard.proxy.http.HttpAnswers;
 import io.garboard.proxy.http.HttpEndpoints;
+import io.garboard.proxy.http.HttpResponses;
 import io.garboard.proxy.metrics.MetricsScrape;
 import io.garboard.proxy.tls.ReloadingTls;
 import io.garboard.proxy.transport.EventLoops;
@@ -52,7 +52,7 @@ public final class StartupProbes implements AutoCloseable {
             if (ctx.path().equals("/health") && "true".equals(ctx.queryParam("serializable"))) {
                 return HttpResponse.of("{\"health\":\"true\",\"reason\":\"\"}");
             }
-            return HttpAnswers.error(HttpStatus.SERVICE_UNAVAILABLE, activity.get());
+            return HttpResponses.error(HttpStatus.SERVICE_UNAVAILABLE, activity.get());
         });
         if (config.tls() != null
                 && config.metricsUrls().stream().anyMatch(url -> url.scheme().isTls())) {

@@ -13,7 +13,7 @@ import com.linecorp.armeria.server.ServiceRequestContext;
 import io.garboard.config.ListenUrl;
 import io.garboard.proxy.console.ConsolePages;
 import io.garboard.proxy.http.AccessControl;
-import io.garboard.proxy.http.HttpAnswers;
+import io.garboard.proxy.http.HttpResponses;
 import io.garboard.proxy.json.JsonEncoder;
 import io.garboard.proxy.tls.ReloadingTls;
 import io.garboard.proxy.transport.EventLoops;
@@ -51,7 +51,7 @@ public final class WaitingListeners implements AutoCloseable {
             listen(
                     config.reusePort() ? List.of() : config.clientUrls(),
                     server -> server.childChannelPipelineCustomizer(pipeline -> pipeline.addFirst(new SettingsGate()))
-                            .service(OVERVIEW, new AccessControl(this::answerCommand, config.access()))
+                            .service(OVERVIEW, new AccessControl(this::serveCommandLine, config.access()))
                             .withRoute(route -> route.pathPrefix("/v3/")
                                     .pathPrefix("/v3beta/")
                                     // Disable the length limit, or Armeria would respond to a large request with 413.
@@ -61,7 +61,7 @@ public final class WaitingListeners implements AutoCloseable {
                             .decorator(WaitingListeners::admit));
             listen(
                     config.consoleUrls(),
-                    new ConsolePages((ctx, request, access) -> answerConsole(ctx, request), config)::install);
+                    new ConsolePages((ctx, request, access) -> serveConsole(ctx, request), config)::install);
         } catch (IOException | RuntimeException e) {
             close();
             throw e;
@@ -82,7 +82,7 @@ public final class WaitingListeners implements AutoCloseable {
         servers.add(ListenerPorts.start(urls, builder));
     }
 
-    private HttpResponse answerCommand(ServiceRequestContext ctx, HttpRequest request) {
+    private HttpResponse serveCommandLine(ServiceRequestContext ctx, HttpRequest request) {
         if (request.headers().contains(HttpHeaderNames.ORIGIN)) {
             return unavailable();
         }
@@ -90,9 +90,9 @@ public final class WaitingListeners implements AutoCloseable {
                 .thenApply(message -> HttpResponse.of(HttpStatus.OK, MediaType.PROTOBUF, message.toByteArray())));
     }
 
-    private HttpResponse answerConsole(ServiceRequestContext ctx, HttpRequest request) {
+    private HttpResponse serveConsole(ServiceRequestContext ctx, HttpRequest request) {
         if (!ctx.path().equals(OVERVIEW) || request.headers().contains(HttpHeaderNames.ORIGIN)) {
-            return HttpAnswers.error(
+            return HttpResponses.error(
                     HttpStatus.SERVICE_UNAVAILABLE, "This member is waiting to start. The Cluster page says why.");
         }
         return HttpResponse.of(overview.get()
@@ -100,7 +100,7 @@ public final class WaitingListeners implements AutoCloseable {
     }
 
     private static HttpResponse unavailable() {
-        return HttpAnswers.error(
+        return HttpResponses.error(
                 HttpStatus.SERVICE_UNAVAILABLE, "This member is waiting to start. garboard status says why.");
     }
 

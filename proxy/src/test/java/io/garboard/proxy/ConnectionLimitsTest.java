@@ -74,7 +74,7 @@ final class ConnectionLimitsTest {
     }
 
     @Test
-    void whoeverAsksForNothingMakesRoomForOthers() throws Exception {
+    void silentConnectionsAreEvictedForNewOnes() throws Exception {
         List<SocketChannel> silent = new ArrayList<>();
         try (RunningProxy proxy = limited(new ConnectionLimits(20, 3_600_000, 1 << 20, 4 << 20))) {
             for (int i = 0; i < 60; i++) {
@@ -205,7 +205,7 @@ final class ConnectionLimitsTest {
 
     /** Each refusal is kept until it has left, so a client that takes none must not get more and more of them. */
     @Test
-    void whoeverTakesNoRefusalIsClosed() throws Exception {
+    void clientThatKeepsOpeningRefusedStreamsIsDisconnected() throws Exception {
         RequestLimits fortyStreams = new RequestLimits(1 << 20, 128, 40);
         ConnectionLimits roomy = new ConnectionLimits(1_000, 20_000, 64 << 20, 256 << 20);
         try (RunningProxy proxy =
@@ -261,7 +261,7 @@ final class ConnectionLimitsTest {
 
     /** Whoever does not take answers is not read for, until he does; the others notice nothing. */
     @Test
-    void unreadAnswersHoldUpFurtherReads() throws Exception {
+    void unreadResponsesBlockFurtherReads() throws Exception {
         try (RunningProxy proxy = limited(new ConnectionLimits(1_000, 20_000, 4 << 20, 64 << 20));
                 RawHttp2 client = new RawHttp2(proxy.url().port())) {
             proxy.client(KVBlockingStub.class).put(put(1_000_000));
@@ -322,7 +322,7 @@ final class ConnectionLimitsTest {
 
     /** A client may open every window and then take nothing off the line: what its socket does not take counts as well. */
     @Test
-    void answersThatStayOnTheLineHoldUpFurtherReads() throws Exception {
+    void responsesStuckInTheSocketBlockFurtherReads() throws Exception {
         try (RunningProxy proxy = limited(new ConnectionLimits(1_000, 20_000, 4 << 20, 64 << 20));
                 RawHttp2 client = new RawHttp2(proxy.url().port())) {
             proxy.client(KVBlockingStub.class).put(put(1_000_000));
@@ -340,7 +340,7 @@ final class ConnectionLimitsTest {
 
     /** What writes read along the way is not kept without end either, and the client is told that they are done. */
     @Test
-    void unreadAnswersToWritesAreLeftOut() throws Exception {
+    void unreadWriteResponsesOverTheLimitAreReplacedByAnError() throws Exception {
         try (RunningProxy proxy = limited(new ConnectionLimits(1_000, 20_000, 4 << 20, 64 << 20));
                 RawHttp2 client = new RawHttp2(proxy.url().port())) {
             for (int stream = 1; stream < 29; stream += 2) {

@@ -77,7 +77,7 @@ final class ConsolePagesTest {
     }
 
     @Test
-    void pagesOfOthersAskNothing() throws Exception {
+    void crossOriginRequestsAreRefused() throws Exception {
         String own = "http://" + console.getAuthority();
         assertThat(post("/v3/console/traffic", own).statusCode()).isEqualTo(200);
         for (String other : List.of("http://page.example", "null", own + "0", "https" + own.substring(4))) {
@@ -90,7 +90,7 @@ final class ConsolePagesTest {
 
     /** A page whose name leads here all of a sudden (DNS rebinding) is its own origin. */
     @Test
-    void aNameThatNobodyHasGivenThisMachineIsRefused() throws Exception {
+    void unknownHostHeaderIsRefused() throws Exception {
         try (RawHttp1 page = new RawHttp1(console.getPort())) {
             String authority = "page.example:" + console.getPort();
             page.send("POST /v3/console/traffic HTTP/1.1\r\nHost: " + authority + "\r\nOrigin: http://" + authority

@@ -34,7 +34,7 @@ final class DeadlineTest {
     }
 
     @Test
-    void aWriteThatNeverCameToItsTurnIsGivenUp() throws Exception {
+    void queuedWriteIsDroppedAtItsDeadline() throws Exception {
         try (RawHttp2 client = new RawHttp2(proxy.url().port())) {
             Http2Headers end = put(client, "50m");
             assertThat(end.get("grpc-status")).hasToString("4");
@@ -45,7 +45,7 @@ final class DeadlineTest {
 
     /** The member is asked why, as etcd finds it out. */
     @Test
-    void aWriteOnItsWayHasAnUnknownOutcome() throws Exception {
+    void inFlightWriteTimesOutWithUnknownOutcome() throws Exception {
         proxy.member.kv.executor = task -> {
             assertThat(context().tryPropose()).isTrue();
             answers.add(task);

@@ -77,7 +77,7 @@ final class ErrorMappingTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"identity", "gzip"})
-    void anUnexpectedExceptionTellsNothing(String encoding) {
+    void unexpectedExceptionLeaksNoDetails(String encoding) {
         PROXY.member.kv.crash = new IllegalStateException("the value is hunter2");
         KVBlockingStub stub = encoding.equals("gzip") ? kv.withCompression("gzip") : kv;
         Status status = statusOf(() -> stub.range(RANGE));
@@ -107,7 +107,7 @@ final class ErrorMappingTest {
         "nobody.Knows/This, unknown service nobody.Knows",
         "etcdserverpb.KV/This, unknown method This for service etcdserverpb.KV",
     })
-    void whatNobodyKnowsIsUnimplemented(String name, String text) {
+    void unknownServiceOrMethodIsUnimplemented(String name, String text) {
         var method = KVGrpc.getRangeMethod().toBuilder().setFullMethodName(name).build();
         Status status =
                 statusOf(() -> ClientCalls.blockingUnaryCall(kv.getChannel(), method, CallOptions.DEFAULT, RANGE));
@@ -125,7 +125,7 @@ final class ErrorMappingTest {
     }
 
     @Test
-    void whoInsistsOnALeaderIsRefusedWithoutOne() {
+    void requireLeaderCallFailsWithoutLeader() {
         PROXY.member.leaderKnown = false;
         assertThat(kv.range(SERIALIZABLE).getCount()).isZero();
         Status status = statusOf(() -> withHeader(kv, "hasleader", "true").range(SERIALIZABLE));
@@ -147,7 +147,7 @@ final class ErrorMappingTest {
     }
 
     @Test
-    void healthIsThatOfTheEmptyName() {
+    void grpcHealthKnowsOnlyTheEmptyServiceName() {
         HealthBlockingStub health = PROXY.client(HealthBlockingStub.class);
         assertThat(health.check(HealthCheckRequest.getDefaultInstance()).getStatus())
                 .isEqualTo(ServingStatus.SERVING);

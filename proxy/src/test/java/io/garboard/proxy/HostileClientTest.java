@@ -112,7 +112,7 @@ final class HostileClientTest {
 
     /** gRPC clients measure the line with pings while they receive; a long answer must not count as none. */
     @Test
-    void pingsWhileALargeAnswerComesAreFine() throws Exception {
+    void pingsDuringLargeResponseAreAllowed() throws Exception {
         proxy.client(KVBlockingStub.class)
                 .put(PutRequest.newBuilder()
                         .setKey(ByteString.copyFromUtf8("k"))
@@ -194,7 +194,7 @@ final class HostileClientTest {
     }
 
     @Test
-    void aClientThatPingsTooOftenIsToldToGoAway() throws Exception {
+    void clientThatPingsTooOftenGetsGoaway() throws Exception {
         try (RawHttp2 client = new RawHttp2(proxy.url().port())) {
             client.call(1, "/etcdserverpb.Watch/Watch");
             for (int i = 0; i < 4; i++) {
@@ -277,7 +277,7 @@ final class HostileClientTest {
     }
 
     @Test
-    void messagesInSmallPiecesAreJoined() throws Exception {
+    void fragmentedMessagesAreReassembled() throws Exception {
         byte[] put = PutRequest.newBuilder()
                 .setKey(ByteString.copyFromUtf8("k"))
                 .setValue(ByteString.copyFrom(new byte[1_000]))
@@ -324,7 +324,7 @@ final class HostileClientTest {
 
     /** The listener of such a call is told of its end too, although the end is there before the listener. */
     @Test
-    void callsThatTheirHeadersEndAreAnswered() throws Exception {
+    void callsWithoutBodyGetAStatus() throws Exception {
         try (RawHttp2 client = new RawHttp2(proxy.url().port())) {
             client.callWithoutBody(1, "/etcdserverpb.Lease/LeaseKeepAlive");
             client.flush();
@@ -358,7 +358,7 @@ final class HostileClientTest {
     }
 
     @Test
-    void aUnaryCallIsServedBeforeItsClientSaysThatItIsAll() throws Exception {
+    void unaryCallIsServedBeforeClientHalfCloses() throws Exception {
         try (RawHttp2 client = new RawHttp2(proxy.url().port())) {
             client.call(1, "/etcdserverpb.KV/Range");
             client.message(1, range(), false);
@@ -377,7 +377,7 @@ final class HostileClientTest {
     }
 
     @Test
-    void aRequestForNothingEndsNoOtherOne() throws Exception {
+    void requestWithEmptyPathDoesNotAffectOtherStreams() throws Exception {
         try (RawHttp2 client = new RawHttp2(proxy.url().port())) {
             client.call(1, "");
             client.reset(1);

@@ -65,7 +65,7 @@ final class HttpEndpointsTest {
                 "/livez/data_corruption | 404 | 404 page not found#",
                 "/ | 404 | 404 page not found#",
             })
-    void answersAreEtcds(String path, int status, String body) {
+    void responsesMatchEtcd(String path, int status, String body) {
         assertAnswer(PROXY.get(path), status, "text/plain; charset=utf-8", body.replace('#', '\n'));
     }
 
@@ -82,7 +82,7 @@ final class HttpEndpointsTest {
     }
 
     @Test
-    void versionIsTold() {
+    void versionEndpointReportsServerClusterAndStorageVersions() {
         assertAnswer(
                 PROXY.get("/version"),
                 200,
@@ -91,7 +91,7 @@ final class HttpEndpointsTest {
     }
 
     @Test
-    void aClusterThatWentDownByAVersionSaysSo() {
+    void downgradedClusterReportsItsLowerVersion() {
         try (RunningProxy proxy = new RunningProxy()) {
             proxy.member.clusterVersion = "3.6.0";
             assertThat(proxy.get("/version").contentUtf8())

@@ -84,7 +84,7 @@ final class JsonGatewayCallersTest {
 
     /** Both on one connection. */
     @Test
-    void nobodyIsKnownByACertificate() {
+    void clientCertificateDoesNotIdentifyGatewayCaller() {
         try (RunningProxy proxy =
                         new RunningProxy(config -> config.clientUrls(List.of(ListenUrl.parse("https://127.0.0.1:0")))
                                 .tls(tls));
@@ -107,7 +107,7 @@ final class JsonGatewayCallersTest {
     }
 
     @Test
-    void onceThereAreUsersNobodyIsLeftToBelieveSo() throws Exception {
+    void certificateWithCommonNameIsRefusedOnceAuthIsEnabled() throws Exception {
         AtomicBoolean usersAreKnown = new AtomicBoolean();
         GrpcMetrics metrics = new GrpcMetrics(new MetricsRegistry().meters(), false);
         Methods none = new Methods(new ActiveCalls(new FakeMember(), metrics, 0), metrics);

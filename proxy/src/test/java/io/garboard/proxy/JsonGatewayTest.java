@@ -222,7 +222,7 @@ final class JsonGatewayTest {
     }
 
     @Test
-    void whoeverDoesNotReadHoldsUpHisOwnWatch() throws Exception {
+    void slowReaderBlocksOnlyItsOwnWatch() throws Exception {
         WatchResponse large =
                 WatchResponse.newBuilder().setCancelReason("x".repeat(1 << 20)).build();
         try (RunningProxy proxy = new RunningProxy();
@@ -282,7 +282,7 @@ final class JsonGatewayTest {
     }
 
     @Test
-    void itCanBeTurnedOff() throws Exception {
+    void gatewayCanBeDisabled() throws Exception {
         try (RunningProxy proxy = new RunningProxy(config -> config.jsonGateway(false))) {
             HttpResponse<String> response = post(proxy, "/v3/kv/range", GET);
             assertThat(response.statusCode()).isEqualTo(404);
@@ -291,7 +291,7 @@ final class JsonGatewayTest {
     }
 
     @Test
-    void itIsWhereTheOtherHttpEndpointsAre() throws Exception {
+    void gatewayIsServedWithTheOtherHttpEndpoints() throws Exception {
         try (RunningProxy proxy =
                 new RunningProxy(config -> config.httpUrls(List.of(ListenUrl.parse("http://127.0.0.1:0"))))) {
             assertThat(post(proxy, "/v3/kv/range", GET).statusCode()).isEqualTo(404);

@@ -43,7 +43,7 @@ final class KvOverGrpcTest {
     }
 
     @Test
-    void longAnswersArriveWholeWhateverPiecesTheyWereMadeOf() {
+    void largeResponsesArriveIntactHoweverTheyAreChunked() {
         SplittableRandom random = new SplittableRandom(1);
         Map<ByteString, ByteString> expected = new LinkedHashMap<>();
         for (int i = 0; i < 60; i++) {

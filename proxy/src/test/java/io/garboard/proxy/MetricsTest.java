@@ -82,7 +82,7 @@ final class MetricsTest {
     }
 
     @Test
-    void whatIsNotServedIsReallyNotServed() throws IOException {
+    void metricsListedAsNotServedAreAbsent() throws IOException {
         Map<String, String> served = typesOf(scrape());
         for (String line : lines("etcd-metrics-not-served.txt")) {
             assertThat(served).doesNotContainKey(line.substring(0, line.indexOf(':')));
@@ -167,7 +167,7 @@ final class MetricsTest {
     }
 
     @Test
-    void failedPromotionsAreToldByReasonOnceThereAreAny() {
+    void failedPromotionsAreExportedByReasonAfterTheFirstFailure() {
         String name = "etcd_server_learner_promote_failures";
         assertThat(scrape()).doesNotContain(name);
         PROXY.member.learnerPromotionsFailed = Map.of("membership: ID not found", 1L);

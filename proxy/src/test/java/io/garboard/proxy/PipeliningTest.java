@@ -27,7 +27,7 @@ final class PipeliningTest {
     private Path dir;
 
     @Test
-    void aFewAreAnsweredInOrder() throws Exception {
+    void pipelinedRequestsAreAnsweredInOrder() throws Exception {
         try (RunningProxy proxy = new RunningProxy();
                 RawHttp1 client = new RawHttp1(proxy.url().port())) {
             for (int i = 0; i < 100; i++) {
@@ -42,7 +42,7 @@ final class PipeliningTest {
     /** Some wait for the member, others are answered by the library itself. */
     @ParameterizedTest
     @ValueSource(strings = {"GET /health", "GET /metrics", "OPTIONS *", "POST /etcdserverpb.KV/Put"})
-    void whoSendsThemWithoutEndIsDisconnected(String request) throws Exception {
+    void clientThatPipelinesEndlesslyIsDisconnected(String request) throws Exception {
         BlockingQueue<Runnable> answers = new LinkedBlockingQueue<>();
         try (RunningProxy proxy = new RunningProxy()) {
             proxy.member.kv.executor = answers::add;
@@ -56,7 +56,7 @@ final class PipeliningTest {
     /** Also on a port that serves both with TLS and without. */
     @ParameterizedTest
     @ValueSource(strings = {"https://127.0.0.1:0", "http://127.0.0.1:0,https://127.0.0.1:0"})
-    void theSameHoldsOverTls(String urls) throws Exception {
+    void clientThatPipelinesEndlesslyOverTlsIsDisconnected(String urls) throws Exception {
         TestAuthority authority = new TestAuthority("ca");
         Path cert = dir.resolve("cert.pem");
         Path key = dir.resolve("key.pem");

@@ -68,7 +68,7 @@ final class ProbeFloodTest {
     /** Whoever asks while a read is made may not get its answer, which can be older than the question. */
     @ParameterizedTest
     @CsvSource({"/health, false", "/readyz/linearizable_read, false", "/livez, true"})
-    void readsAreSharedByThoseWhoAskBeforeThem(String path, boolean serializable) throws Exception {
+    void waitingProbesShareTheNextRead(String path, boolean serializable) throws Exception {
         BlockingQueue<Runnable> answers = new LinkedBlockingQueue<>();
         proxy.member.kv.executor = answers::add;
         try (RawHttp2 client = new RawHttp2(proxy.url().port())) {
@@ -90,7 +90,7 @@ final class ProbeFloodTest {
 
     /** On the metrics port, where no certificate need be shown. This client never says that it has heard of the limit. */
     @Test
-    void whoTakesNoAnswersMayNotAskWithoutEnd() throws Exception {
+    void pendingProbesPerConnectionAreBounded() throws Exception {
         BlockingQueue<Runnable> answers = new LinkedBlockingQueue<>();
         proxy.member.kv.executor = answers::add;
         try (RawHttp2 client = metricsClient()) {

@@ -35,7 +35,7 @@ final class ProxyConfigTest {
     }
 
     @Test
-    void whatMakesNoSenseIsRefused() {
+    void invalidSettingsAreRefused() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> builder().clientUrls(List.of()).build());
         assertThatIllegalArgumentException()

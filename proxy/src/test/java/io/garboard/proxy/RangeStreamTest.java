@@ -93,7 +93,7 @@ final class RangeStreamTest {
     }
 
     @Test
-    void onlyTheLastChunkSaysWhatHoldsForAll() {
+    void onlyTheLastChunkHasHeaderAndCount() {
         List<RangeResponse> chunks = chunks(all().build());
         assertThat(chunks.get(0).getKvsCount()).isEqualTo(10);
         assertThat(chunks.get(1).getKvsCount()).isEqualTo(20);
@@ -124,7 +124,7 @@ final class RangeStreamTest {
     }
 
     @Test
-    void whatCannotBeStreamedIsUnimplemented() {
+    void customSortOrRevisionFilterIsUnimplemented() {
         for (RangeRequest request : List.of(
                 all().setSortOrder(SortOrder.DESCEND).build(),
                 all().setSortOrder(SortOrder.ASCEND)
@@ -193,7 +193,7 @@ final class RangeStreamTest {
 
     /** More than a connection may leave behind, if none of it were given back. */
     @Test
-    void whatTheMemberFailsToTakeIsNoWorkLeftBehind() {
+    void callsThatThrowInTheMemberDoNotBlockLaterStreams() {
         PROXY.member.kv.crash = Status.INTERNAL.asRuntimeException(); // which is not logged
         try {
             for (int i = 0; i < 1_500; i++) {

@@ -35,7 +35,7 @@ final class UpstreamChain implements AutoCloseable {
         UpstreamSuccession route = new UpstreamSuccession(cluster(members), successor, loops.group());
         upstream = new UpstreamMember(route, MemberThreads.system());
         route.start(MemberThreads.system());
-        upstream.awaitAnswer(60_000);
+        upstream.awaitResponse(60_000);
         ProxyConfig config = ProxyConfig.builder(RunningProxy.VERSIONS)
                 .clientUrls(List.of(ListenUrl.parse("http://127.0.0.1:0")))
                 .build();

@@ -47,7 +47,7 @@ final class UpstreamMemberTest {
     }
 
     @Test
-    void readsThatComeTogetherGoTogetherAndEachGetsItsOwnAnswer() throws Exception {
+    void concurrentReadsAreBatchedAndEachGetsItsOwnResponse() throws Exception {
         try (RunningProxy etcd = new RunningProxy();
                 UpstreamChain proxy = new UpstreamChain(etcd)) {
             KVBlockingStub kv = proxy.client(KVBlockingStub.class);
@@ -100,7 +100,7 @@ final class UpstreamMemberTest {
 
     /** With authentication on, an etcd tells it to administrators alone. */
     @Test
-    void whoIsNotToldTheStatusServesAllTheSame() throws Exception {
+    void proxyServesEvenIfUpstreamRefusesStatus() throws Exception {
         try (RunningProxy etcd = new RunningProxy()) {
             etcd.member.maintenance.statusRefusal = EtcdError.USER_EMPTY;
             try (UpstreamChain proxy = new UpstreamChain(etcd)) {
@@ -136,7 +136,7 @@ final class UpstreamMemberTest {
     }
 
     @Test
-    void aWriteThatNobodyHasSeenMayBeMadeAgain() throws Exception {
+    void unsentWriteFailsWithRetryableError() throws Exception {
         try (RunningProxy etcd = new RunningProxy();
                 UpstreamChain proxy = new UpstreamChain(etcd)) {
             KVBlockingStub kv = proxy.client(KVBlockingStub.class);

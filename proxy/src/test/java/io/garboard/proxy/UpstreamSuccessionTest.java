@@ -72,7 +72,7 @@ final class UpstreamSuccessionTest {
     }
 
     @Test
-    void whatTheOldClusterRefusesIsWrittenToTheNewOne() throws Exception {
+    void writeRefusedByOldClusterGoesToTheSuccessor() throws Exception {
         try (RunningProxy old = new RunningProxy();
                 RunningProxy next = new RunningProxy();
                 UpstreamChain proxy = UpstreamChain.withSuccessor(old, next)) {
@@ -95,7 +95,7 @@ final class UpstreamSuccessionTest {
     }
 
     @Test
-    void whatMayBeOldByNowIsReadAgain() throws Exception {
+    void readInFlightDuringTakeoverIsRepeatedOnTheSuccessor() throws Exception {
         try (RunningProxy old = new RunningProxy();
                 RunningProxy next = new RunningProxy();
                 UpstreamChain proxy = UpstreamChain.withSuccessor(old, next)) {
@@ -129,7 +129,7 @@ final class UpstreamSuccessionTest {
     }
 
     @Test
-    void whoeverWaitsForATakeoverMayGiveUp() throws Exception {
+    void writeThatTimesOutAwaitingTakeoverIsNotApplied() throws Exception {
         try (RunningProxy old = new RunningProxy();
                 RunningProxy next = new RunningProxy();
                 UpstreamChain proxy = UpstreamChain.withSuccessor(old, next)) {
@@ -159,7 +159,7 @@ final class UpstreamSuccessionTest {
     }
 
     @Test
-    void dataThatDifferInEarnestAreToldOf() throws Exception {
+    void realCorruptionAlarmReachesTheClient() throws Exception {
         try (RunningProxy old = new RunningProxy();
                 RunningProxy next = new RunningProxy();
                 UpstreamChain proxy = UpstreamChain.withSuccessor(old, next)) {

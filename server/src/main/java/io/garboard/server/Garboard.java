@@ -145,7 +145,7 @@ public final class Garboard {
             ServerConfig config = ConfigLoader.validate(ConfigLoader.parse(setup.flags(), Map.of()));
             return new ServerProcess(config, assembly, new HaltingFaultHandler(), out, startNanos).rehearse(server -> {
                 RehearsalRequests.send(setup, server.clientUrls().get(0));
-                MemberAssembly.ask(setup.peerUrl());
+                MemberAssembly.requestMembers(setup.peerUrl());
             });
         } catch (FlagException e) {
             return usageError(e.getMessage(), "");

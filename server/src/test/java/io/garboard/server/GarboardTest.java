@@ -67,7 +67,7 @@ class GarboardTest {
     }
 
     @Test
-    void etcdsProxiesAreNotHere() throws Exception {
+    void etcdsProxySubcommandsAreRefused() throws Exception {
         assertThat(run("etcd", "grpc-proxy", "start")).isEqualTo(ExitCode.USAGE);
         assertThat(err()).contains("Garboard has no grpc-proxy");
     }

@@ -30,15 +30,15 @@ public final class EngineMarker {
      * @throws StorageException REFUSED if the directory belongs to another backend, or has files but no marker; FULL if
      *     the disk has no space for the marker; CORRUPT if the marker cannot be read or written
      */
-    public static void claim(Path directory, String engineName) throws StorageException {
+    public static void claim(Path directory, String backendName) throws StorageException {
         try {
             Optional<String> owner = owner(directory);
             if (owner.isEmpty()) {
-                refuseUnmarked(directory, engineName);
-                mark(directory, engineName);
-            } else if (!owner.get().equals(engineName)) {
+                refuseUnmarked(directory, backendName);
+                mark(directory, backendName);
+            } else if (!owner.get().equals(backendName)) {
                 throw new StorageException(
-                        StorageException.Kind.REFUSED, belongsToAnother(directory, owner.get(), engineName));
+                        StorageException.Kind.REFUSED, belongsToAnother(directory, owner.get(), backendName));
             }
         } catch (IOException e) {
             throw FileFailures.of(e, "cannot read or write " + directory.resolve(FILE_NAME), directory);
@@ -59,13 +59,13 @@ public final class EngineMarker {
                 + "': start with --backend " + owner + ", or convert it with garboard server --backend " + asked;
     }
 
-    private static void refuseUnmarked(Path directory, String engineName) throws IOException, StorageException {
+    private static void refuseUnmarked(Path directory, String backendName) throws IOException, StorageException {
         try (Stream<Path> files = Files.list(directory)) {
             if (files.anyMatch(file -> !file.endsWith(TEMPORARY_NAME))) {
                 throw new StorageException(
                         StorageException.Kind.REFUSED,
                         "storage directory " + directory + " holds files but no " + FILE_NAME
-                                + " marker, so it was not written by backend '" + engineName
+                                + " marker, so it was not written by backend '" + backendName
                                 + "': give an empty directory, or restore the marker with the file");
             }
         }
@@ -75,7 +75,7 @@ public final class EngineMarker {
      * Writes the marker, even if {@code directory} is not empty. Use this for a copy, after all its files are complete
      * and fsynced, so that an incomplete copy is refused instead of opened.
      */
-    public static void mark(Path directory, String engineName) throws IOException {
-        DurableFiles.write(directory.resolve(FILE_NAME), (engineName + "\n").getBytes(StandardCharsets.US_ASCII));
+    public static void mark(Path directory, String backendName) throws IOException {
+        DurableFiles.write(directory.resolve(FILE_NAME), (backendName + "\n").getBytes(StandardCharsets.US_ASCII));
     }
 }

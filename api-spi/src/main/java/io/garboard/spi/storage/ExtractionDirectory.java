@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 public final class ExtractionDirectory implements AutoCloseable {
 
     private static final String NAME = "native";
-    private static final long ROOM_BYTES = 8 << 20;
+    private static final long FREE_BYTES_MIN = 8 << 20;
 
     private final Path path;
 
@@ -28,7 +28,7 @@ public final class ExtractionDirectory implements AutoCloseable {
      * @throws IOException with advice for the operator, if a library can be loaded from neither location
      */
     public static ExtractionDirectory create(Path storageDirectory) throws IOException {
-        return create(storageDirectory, ROOM_BYTES);
+        return create(storageDirectory, FREE_BYTES_MIN);
     }
 
     /**

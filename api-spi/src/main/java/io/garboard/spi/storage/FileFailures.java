@@ -10,7 +10,7 @@ import java.nio.file.Path;
 public final class FileFailures {
 
     /** With less free space than this, an error without a known cause is attributed to a full disk. */
-    private static final long ROOM_BYTES_MIN = 1 << 20;
+    private static final long FREE_BYTES_MIN = 1 << 20;
 
     private FileFailures() {}
 
@@ -21,7 +21,7 @@ public final class FileFailures {
      * @param file the file that was being read or written, or its directory
      */
     public static StorageException of(IOException failure, String what, Path file) {
-        Kind kind = saysNoRoom(failure) ? Kind.FULL : kindOfUnexplained(file);
+        Kind kind = isOutOfSpace(failure) ? Kind.FULL : kindOfUnexplained(file);
         String advice =
                 switch (kind) {
                     case FULL -> "free some disk space";
@@ -32,7 +32,7 @@ public final class FileFailures {
     }
 
     /** Matches the operating system's error text, because the JDK has no exception type for a full disk. */
-    private static boolean saysNoRoom(IOException failure) {
+    private static boolean isOutOfSpace(IOException failure) {
         String reason = failure instanceof FileSystemException e ? e.getReason() : failure.getMessage();
         return reason != null
                 && (reason.contains("No space left") || reason.contains("quota") || reason.contains("too large"));
@@ -47,8 +47,8 @@ public final class FileFailures {
             return Kind.REFUSED;
         }
         try {
-            Path there = Files.exists(file) ? file : file.toAbsolutePath().getParent();
-            return there != null && Files.getFileStore(there).getUsableSpace() < ROOM_BYTES_MIN
+            Path existing = Files.exists(file) ? file : file.toAbsolutePath().getParent();
+            return existing != null && Files.getFileStore(existing).getUsableSpace() < FREE_BYTES_MIN
                     ? Kind.FULL
                     : Kind.CORRUPT;
         } catch (IOException e) {

@@ -38,7 +38,7 @@ public final class StorageException extends Exception {
     private static final long serialVersionUID = 1;
 
     /** The C library's texts for EIO, ENOSPC, EDQUOT, ENOMEM, EACCES, EPERM, EROFS, EMFILE and ESTALE, and the JDK's for mmap. */
-    private static final Pattern ENVIRONMENT =
+    private static final Pattern SYSTEM_ERROR =
             Pattern.compile("Input/output error|I/O error|No space left|uota exceeded"
                     + "|Cannot allocate memory|Out of memory|Permission denied|Operation not permitted|Read-only file system"
                     + "|Too many open files|Stale file handle|Map failed");
@@ -84,13 +84,13 @@ public final class StorageException extends Exception {
         return damage
                 && Stream.<Throwable>iterate(this, Objects::nonNull, Throwable::getCause)
                         .limit(CAUSES_MAX)
-                        .noneMatch(StorageException::isOfEnvironment);
+                        .noneMatch(StorageException::isSystemError);
     }
 
-    private static boolean isOfEnvironment(Throwable failure) {
+    private static boolean isSystemError(Throwable failure) {
         return failure instanceof AccessDeniedException
                 || failure instanceof OutOfMemoryError
-                || ENVIRONMENT.matcher(String.valueOf(failure.getMessage())).find();
+                || SYSTEM_ERROR.matcher(String.valueOf(failure.getMessage())).find();
     }
 
     public Kind kind() {

@@ -14,8 +14,8 @@ import java.util.Optional;
 /** File utilities for backends: fsync, recovery from a failed fsync, permissions and free space. */
 public final class StorageFiles {
 
-    private static final int PIECE_BYTES = 1 << 20;
-    private static final String FORCE_FAILED = "force-failed";
+    private static final int CHUNK_BYTES = 1 << 20;
+    private static final String FSYNC_FAILED_MARKER = "force-failed";
 
     private StorageFiles() {}
 
@@ -41,13 +41,13 @@ public final class StorageFiles {
     public static void writeBack(Path file, long sizeBytes) throws IOException {
         try (RandomAccessFile content = new RandomAccessFile(file.toFile(), "rw")) {
             long size = Math.min(sizeBytes, content.length());
-            byte[] piece = new byte[(int) Math.min(size, PIECE_BYTES)];
-            for (long at = 0; at < size; at += piece.length) {
-                int length = (int) Math.min(piece.length, size - at);
+            byte[] chunk = new byte[(int) Math.min(size, CHUNK_BYTES)];
+            for (long at = 0; at < size; at += chunk.length) {
+                int length = (int) Math.min(chunk.length, size - at);
                 content.seek(at);
-                content.readFully(piece, 0, length);
+                content.readFully(chunk, 0, length);
                 content.seek(at);
-                content.write(piece, 0, length);
+                content.write(chunk, 0, length);
             }
         }
     }
@@ -55,7 +55,7 @@ public final class StorageFiles {
     /** Records a failed fsync in a marker file. The marker need only last as long as the page cache. */
     public static void noteFailedForce(Path directory) {
         try {
-            Files.write(directory.resolve(FORCE_FAILED), new byte[0]);
+            Files.write(directory.resolve(FSYNC_FAILED_MARKER), new byte[0]);
         } catch (IOException e) {
             // The marker is best effort. The caller reports the failed fsync itself.
         }
@@ -63,11 +63,11 @@ public final class StorageFiles {
 
     /** Returns whether {@link #noteFailedForce} was called since the last {@link #forgetFailedForce}. */
     public static boolean hasFailedForce(Path directory) {
-        return !Files.notExists(directory.resolve(FORCE_FAILED));
+        return !Files.notExists(directory.resolve(FSYNC_FAILED_MARKER));
     }
 
     public static void forgetFailedForce(Path directory) throws IOException {
-        Files.deleteIfExists(directory.resolve(FORCE_FAILED));
+        Files.deleteIfExists(directory.resolve(FSYNC_FAILED_MARKER));
     }
 
     /**

@@ -39,7 +39,7 @@ final class DirectoryLockTest {
     }
 
     @Test
-    void closingTwiceGivesNobodyElsesLockUp() throws Exception {
+    void secondCloseDoesNotReleaseAnotherHoldersLock() throws Exception {
         DirectoryLock first = DirectoryLock.acquire(directory);
         first.close();
         try (DirectoryLock second = DirectoryLock.acquire(directory)) {

@@ -34,7 +34,7 @@ final class EngineMarkerTest {
     }
 
     @Test
-    void refusesAnotherEnginesDirectoryWithBothNamesAndTheWayOut() throws Exception {
+    void refusesAnotherBackendsDirectoryWithBothNamesAndTheWayOut() throws Exception {
         EngineMarker.claim(directory, "lmdb");
         StorageException refusal = refused(() -> EngineMarker.claim(directory, "sqlite"));
         assertThat(refusal.getMessage())
@@ -59,7 +59,7 @@ final class EngineMarkerTest {
     }
 
     @Test
-    void takesAMarkerThatIsNoNameForNobodys() throws Exception {
+    void emptyMarkerIsRefused() throws Exception {
         Files.writeString(directory.resolve(EngineMarker.FILE_NAME), "");
         refused(() -> EngineMarker.claim(directory, "lmdb"));
     }

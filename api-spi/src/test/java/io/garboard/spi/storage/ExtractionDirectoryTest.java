@@ -22,7 +22,7 @@ class ExtractionDirectoryTest {
     }
 
     @Test
-    void isGoneWithWhatWasExtracted() throws Exception {
+    void closeDeletesDirectoryAndExtractedFiles() throws Exception {
         try (ExtractionDirectory directory = ExtractionDirectory.create(storage)) {
             assertThat(directory.path()).hasParent(storage).isEmptyDirectory();
             Files.createFile(directory.path().resolve("library.so"));
@@ -31,7 +31,7 @@ class ExtractionDirectoryTest {
     }
 
     @Test
-    void whatAKilledProcessLeftIsDeleted() throws Exception {
+    void leftoversOfKilledProcessAreDeleted() throws Exception {
         Path left = ExtractionDirectory.create(storage).path().resolve("library.so");
         Files.createFile(left);
         try (ExtractionDirectory directory = ExtractionDirectory.create(storage)) {

@@ -22,7 +22,7 @@ class StorageExceptionTest {
                 "Permission denied",
                 "Map failed"
             })
-    void anErrorOfTheSystemIsNoDamageWhateverThePlugInSays(String text) {
+    void systemErrorIsNotCorruptionWhateverThePluginReports(String text) {
         assertThat(StorageException.damage("cannot read: " + text).isDamage()).isFalse();
         assertThat(StorageException.damage("cannot read", new UncheckedIOException("read", new IOException(text)))
                         .isDamage())

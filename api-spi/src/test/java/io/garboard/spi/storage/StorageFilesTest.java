@@ -29,7 +29,7 @@ class StorageFilesTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 4096, 1 << 20, (5 << 20) / 2})
-    void whatIsWrittenBackStaysAsItWas(int sizeBytes) throws IOException {
+    void writeBackLeavesContentUnchanged(int sizeBytes) throws IOException {
         byte[] content = new byte[sizeBytes];
         new SplittableRandom(sizeBytes).nextBytes(content);
         Path file = Files.write(directory.resolve("data"), content);
@@ -39,7 +39,7 @@ class StorageFilesTest {
     }
 
     @Test
-    void aFailedForceIsRememberedUntilItIsForgotten() throws IOException {
+    void failedFsyncIsRecordedUntilCleared() throws IOException {
         assertThat(StorageFiles.hasFailedForce(directory)).isFalse();
         StorageFiles.noteFailedForce(directory);
         StorageFiles.noteFailedForce(directory);

@@ -24,12 +24,12 @@ import org.lmdbjava.LmdbException;
 final class Compaction {
 
     /** The maximum number of changed rows to copy in the final step, while commits are blocked. */
-    private static final int REST_MAX = 256;
+    private static final int FINAL_KEYS_MAX = 256;
 
     /** A copy that has written this multiple of the original file size cannot catch up, and is abandoned. */
-    private static final int TIMES_MAX = 8;
+    private static final int COPY_FACTOR_MAX = 8;
 
-    private static final long BYTES_MAX_MIN = 1L << 30;
+    private static final long COPY_LIMIT_BYTES_MIN = 1L << 30;
 
     private final LmdbStorage storage;
     private final DataFiles files;
@@ -41,7 +41,7 @@ final class Compaction {
     private final long startNanos = System.nanoTime();
     private long copiedBytes;
     private long committedBytes;
-    private boolean exchanged;
+    private boolean swapped;
 
     Compaction(LmdbStorage storage, DataFiles files, CopyPace pace, BooleanSupplier stopped) {
         this.storage = storage;
@@ -59,20 +59,20 @@ final class Compaction {
         try {
             storage.collectTouched();
             copyAll(before);
-            if (!exchanged) {
+            if (!swapped) {
                 return 0;
             }
-            long given = old.size(0).allocatedBytes() - storage.size().allocatedBytes();
+            long freedBytes = old.size(0).allocatedBytes() - storage.size().allocatedBytes();
             DataFiles.delete(old.file());
-            return Math.max(0, given);
+            return Math.max(0, freedBytes);
         } catch (LmdbException | IllegalArgumentException e) {
             throw LmdbFailures.of(e, "compact to", temporary);
         } catch (IOException e) {
             throw LmdbFailures.of(e, "delete", old.file());
         } finally {
-            if (!exchanged) {
+            if (!swapped) {
                 storage.stopCollecting();
-                throwAway();
+                deleteTemporary();
             }
         }
     }
@@ -83,14 +83,14 @@ final class Compaction {
         try {
             copy.addUnlistedOf(old);
             RowCopy rows = new RowCopy(old, copy);
-            while (!exchanged && !stopped.getAsBoolean()) {
-                if (copiedBytes > Math.max(BYTES_MAX_MIN, TIMES_MAX * before)) {
+            while (!swapped && !stopped.getAsBoolean()) {
+                if (copiedBytes > Math.max(COPY_LIMIT_BYTES_MIN, COPY_FACTOR_MAX * before)) {
                     throw tooManyWrites();
                 }
                 step(copy, rows);
             }
         } finally {
-            if (!exchanged) {
+            if (!swapped) {
                 copy.readers().close();
             }
         }
@@ -109,23 +109,23 @@ final class Compaction {
     /** Copies one chunk. Then switches to the new file if the copy has caught up, and otherwise pauses. */
     private void step(Generation copy, RowCopy rows) throws StorageException {
         long stepStartNanos = System.nanoTime();
-        if (rows.isThroughTouched()) {
-            bringOver(storage.collectTouched(), rows);
+        if (rows.hasRecopiedAll()) {
+            queueTouched(storage.collectTouched(), rows);
         }
         long bytes = rows.step(pace.stepBytes());
         copiedBytes += bytes;
         if (rows.isAtEnd()) {
             copy.sync();
-            storage.swap(REST_MAX, rest -> finish(rest, copy, rows));
+            storage.swap(FINAL_KEYS_MAX, remaining -> finish(remaining, copy, rows));
         }
-        if (!exchanged) {
+        if (!swapped) {
             long nowNanos = System.nanoTime();
             long stepNanos = nowNanos - stepStartNanos;
-            pace.rest(new CopyPace.Progress(stepNanos, bytes, nowNanos - startNanos, committedBytes), stopped);
+            pace.pause(new CopyPace.Progress(stepNanos, bytes, nowNanos - startNanos, committedBytes), stopped);
         }
     }
 
-    private void bringOver(@Nullable TouchedKeys touched, RowCopy rows) throws StorageException {
+    private void queueTouched(@Nullable TouchedKeys touched, RowCopy rows) throws StorageException {
         if (touched == null) {
             return;
         }
@@ -133,26 +133,26 @@ final class Compaction {
             throw tooManyWrites();
         }
         committedBytes += touched.writtenBytes();
-        rows.bringOver(touched);
+        rows.recopy(touched);
     }
 
-    private Generation finish(TouchedKeys rest, Generation copy, RowCopy rows) throws StorageException {
-        if (rest.size() > 0) {
-            bringOver(rest, rows);
+    private Generation finish(TouchedKeys remaining, Generation copy, RowCopy rows) throws StorageException {
+        if (remaining.size() > 0) {
+            queueTouched(remaining, rows);
             rows.step(Long.MAX_VALUE);
             copy.sync();
         }
         try {
             files.publish(number);
             copy.renamedTo(files.data(number));
-            exchanged = true;
+            swapped = true;
             return copy;
         } catch (IOException e) {
             throw storage.fail("cannot rename " + temporary + " to " + files.data(number), e);
         }
     }
 
-    private void throwAway() {
+    private void deleteTemporary() {
         try {
             DataFiles.delete(temporary);
         } catch (IOException e) {

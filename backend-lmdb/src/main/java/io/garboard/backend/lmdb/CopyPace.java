@@ -12,7 +12,7 @@ interface CopyPace {
      * Pauses between two steps. The caller holds no lock that a commit or a view needs. Returns within a few
      * milliseconds once {@code stopped} is true.
      */
-    void rest(Progress progress, BooleanSupplier stopped);
+    void pause(Progress progress, BooleanSupplier stopped);
 
     /**
      * The progress of a compaction.

@@ -65,15 +65,17 @@ final class DataFileCheck {
     private static void check(RandomAccessFile in) throws IOException, DamagedException {
         ByteBuffer first = meta(new PageFile(in, META_BYTES), 0);
         int pageBytes = first.getInt(FREE_TREE_AT);
-        boolean size = Integer.bitCount(pageBytes) == 1 && pageBytes >= PAGE_BYTES_MIN && pageBytes <= PAGE_BYTES_MAX;
-        DamagedException.unless(size, 0, "has an invalid page size");
+        boolean validPageSize =
+                Integer.bitCount(pageBytes) == 1 && pageBytes >= PAGE_BYTES_MIN && pageBytes <= PAGE_BYTES_MAX;
+        DamagedException.unless(validPageSize, 0, "has an invalid page size");
         PageFile file = new PageFile(in, pageBytes);
         ByteBuffer second = meta(file, pageBytes);
         DamagedException.unless(second.getInt(FREE_TREE_AT) == pageBytes, 1, "has a different page size than page 0");
         boolean firstIsNewer = first.getLong(TRANSACTION_AT) >= second.getLong(TRANSACTION_AT);
         ByteBuffer newer = firstIsNewer ? first : second;
         long lastPage = newer.getLong(LAST_PAGE_AT);
-        DamagedException.unless(lastPage > 0 && lastPage < Integer.MAX_VALUE, firstIsNewer ? 0 : 1, "has an invalid last page number");
+        DamagedException.unless(
+                lastPage > 0 && lastPage < Integer.MAX_VALUE, firstIsNewer ? 0 : 1, "has an invalid last page number");
         new TreeCheck(file, lastPage).check(TreeRecord.at(newer, FREE_TREE_AT), TreeRecord.at(newer, MAIN_TREE_AT));
     }
 

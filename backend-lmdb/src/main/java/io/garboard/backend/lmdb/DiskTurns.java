@@ -15,7 +15,7 @@ final class DiskTurns {
     static final int REQUESTS_MIN = 8;
     static final int REQUESTS_MAX = 64;
 
-    static final DiskTurns OF_PROCESS = new DiskTurns(System::nanoTime, LockSupport::parkNanos);
+    static final DiskTurns SHARED = new DiskTurns(System::nanoTime, LockSupport::parkNanos);
 
     private static final long TURN_NANOS = 3_000_000;
     private static final long PAUSE_NANOS_MAX = 100_000_000;

@@ -22,10 +22,10 @@ final class EagerPace implements CopyPace {
     }
 
     @Override
-    public void rest(Progress progress, BooleanSupplier stopped) {
+    public void pause(Progress progress, BooleanSupplier stopped) {
         busy = progress.committedBytes() > BUSY_BYTES_PER_SECOND * Math.max(0.1, progress.elapsedNanos() / 1e9);
         if (busy) {
-            throttled.rest(progress, stopped);
+            throttled.pause(progress, stopped);
         }
     }
 }

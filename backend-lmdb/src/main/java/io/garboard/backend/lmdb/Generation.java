@@ -107,7 +107,7 @@ final class Generation {
      * Makes the latest commit durable after a failed fsync, by rewriting the meta pages. Each commit fsyncs its data
      * and the previous commit's meta page, so only a meta page can be missing on disk.
      */
-    void mend() throws StorageException {
+    void repairAfterFailedFsync() throws StorageException {
         try {
             StorageFiles.writeBack(file, META_PAGES * (long) pageBytes);
         } catch (IOException e) {
@@ -194,8 +194,7 @@ final class Generation {
         } catch (LmdbException | IllegalArgumentException e) {
             throw new StorageException(
                     StorageException.Kind.CORRUPT,
-                    "cannot fsync " + file + ": " + e.getMessage()
-                            + ": the latest commits may be lost; check the disk",
+                    "cannot fsync " + file + ": " + e.getMessage() + ": the latest commits may be lost; check the disk",
                     e);
         }
     }

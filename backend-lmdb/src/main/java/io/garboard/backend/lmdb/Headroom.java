@@ -24,12 +24,12 @@ final class Headroom {
         long pageBytes = generation.pageBytes();
         long mapPages = info.mapSize / pageBytes;
         long usedPages = info.lastPageNumber + 1;
-        long wantedPages = wantedPages(batch, pageBytes);
-        if (usedPages + wantedPages <= mapPages * 8 / 10 || !grows(batch)) {
+        long estimatedPages = estimatedPages(batch, pageBytes);
+        if (usedPages + estimatedPages <= mapPages * 8 / 10 || !grows(batch)) {
             return;
         }
         long freePages = usedPages - size.inUseBytes() / pageBytes;
-        if (wantedPages <= freePages / 2 && usedPages <= mapPages * 9 / 10) {
+        if (estimatedPages <= freePages / 2 && usedPages <= mapPages * 9 / 10) {
             return;
         }
         throw new StorageException(
@@ -40,7 +40,7 @@ final class Headroom {
     }
 
     /** Generously estimates the pages that a batch needs, by assuming that they are only half full. */
-    private static long wantedPages(WriteBatch batch, long pageBytes) {
+    private static long estimatedPages(WriteBatch batch, long pageBytes) {
         return PAGES_PER_COMMIT + 2 * (batch.sizeBytes() + BYTES_PER_ROW * batch.size()) / pageBytes;
     }
 

@@ -25,11 +25,11 @@ final class LmdbFailures {
     /**
      * Translates an exception from lmdbjava.
      *
-     * @param doing the failed operation, for the message, such as "commit to" or "read from"
+     * @param operation the failed operation, for the message, such as "commit to" or "read from"
      */
-    static StorageException of(RuntimeException e, String doing, Path file) {
+    static StorageException of(RuntimeException e, String operation, Path file) {
         Kind kind = kind(e, file);
-        String what = "cannot " + doing + " " + file + ": " + e.getMessage();
+        String what = "cannot " + operation + " " + file + ": " + e.getMessage();
         return switch (kind) {
             case FULL -> new StorageException(kind, what + ": make room on the disk, or raise " + advice(e), e);
             case TRANSIENT -> new StorageException(kind, what + ": a retry may succeed", e);
@@ -40,8 +40,8 @@ final class LmdbFailures {
         };
     }
 
-    static StorageException of(IOException e, String doing, Path file) {
-        return FileFailures.of(e, "cannot " + doing + " " + file, file);
+    static StorageException of(IOException e, String operation, Path file) {
+        return FileFailures.of(e, "cannot " + operation + " " + file, file);
     }
 
     private static boolean isDamage(RuntimeException e) {

@@ -29,7 +29,9 @@ record LmdbOptions(long mapSizeBytes, int maxReaders, int reclaimMinFreePercent,
             "30",
             "The data file is rewritten to reclaim space when at least this percentage of it is free, 0 to 100.");
     static final StorageOption RECLAIM_MIN_FREE_BYTES = new StorageOption(
-            "reclaim-min-free-bytes", "67108864", "The data file is rewritten to reclaim space only when at least this many bytes are free, 0 or more.");
+            "reclaim-min-free-bytes",
+            "67108864",
+            "The data file is rewritten to reclaim space only when at least this many bytes are free, 0 or more.");
 
     static final List<StorageOption> ALL =
             List.of(MAP_SIZE, MAX_READERS, RECLAIM_MIN_FREE_PERCENT, RECLAIM_MIN_FREE_BYTES);

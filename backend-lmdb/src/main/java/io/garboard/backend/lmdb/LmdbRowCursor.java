@@ -75,7 +75,7 @@ final class LmdbRowCursor implements RowCursor {
                 bucket = Bucket.decode(cursor.val().copy());
             } else {
                 key = RowKey.decode(cursor.key());
-                prefetch.passed(cursor.key());
+                prefetch.onRowVisited(cursor.key());
                 return true;
             }
         }
@@ -104,7 +104,7 @@ final class LmdbRowCursor implements RowCursor {
         synchronized (view.reader()) {
             checkOnRow();
             try {
-                prefetch.scannedValue(table, view.reader().txn(), cursor);
+                prefetch.beforeValueCopy(table, view.reader().txn(), cursor);
                 return inBucket == null
                         ? cursor.val().copy()
                         : inBucket.getValue().clone();
@@ -120,7 +120,7 @@ final class LmdbRowCursor implements RowCursor {
             checkOnRow();
             try {
                 if (inBucket == null) {
-                    prefetch.scannedValue(table, view.reader().txn(), cursor);
+                    prefetch.beforeValueCopy(table, view.reader().txn(), cursor);
                     cursor.val().copyTo(target);
                 } else {
                     target.room(inBucket.getValue().length).put(inBucket.getValue());

@@ -40,7 +40,7 @@ final class LmdbStorage implements StateMachineStorage {
     private RowWriter writer; // guarded by commitLock
     private @Nullable TouchedKeys touched; // guarded by commitLock; not null while a compaction copies
     private @Nullable StorageException broken; // guarded by commitLock
-    private boolean forceFailed; // guarded by commitLock
+    private boolean fsyncFailed; // guarded by commitLock
 
     private volatile Generation current;
     private volatile StorageSize size;
@@ -56,7 +56,7 @@ final class LmdbStorage implements StateMachineStorage {
         this.current = openNewest();
         this.writer = new RowWriter(current);
         this.size = current.size(current.livePages());
-        this.forceFailed = StorageFiles.hasFailedForce(config.directory());
+        this.fsyncFailed = StorageFiles.hasFailedForce(config.directory());
     }
 
     private Generation openNewest() throws StorageException {
@@ -88,8 +88,8 @@ final class LmdbStorage implements StateMachineStorage {
                 return;
             }
             Headroom.check(batch, current.info(), size, current);
-            mendAfterFailure();
-            forced(() -> size = current.size(writer.commit(batch)));
+            repairIfFsyncFailed();
+            trackFsyncFailure(() -> size = current.size(writer.commit(batch)));
             if (touched != null) {
                 batch.forEach(touched);
             }
@@ -100,38 +100,38 @@ final class LmdbStorage implements StateMachineStorage {
     public void sync() throws StorageException {
         synchronized (commitLock) {
             checkUsable();
-            mendAfterFailure();
-            forced(current::sync);
+            repairIfFsyncFailed();
+            trackFsyncFailure(current::sync);
         }
     }
 
-    private interface Force {
+    private interface FsyncAction {
         void run() throws StorageException;
     }
 
     /** Runs an operation that fsyncs, and records any failure so that the next commit or sync repairs the file. */
-    private void forced(Force force) throws StorageException {
+    private void trackFsyncFailure(FsyncAction action) throws StorageException {
         boolean done = false;
         try {
-            force.run();
+            action.run();
             done = true;
         } finally {
-            if (!done && !forceFailed) {
-                forceFailed = true;
+            if (!done && !fsyncFailed) {
+                fsyncFailed = true;
                 StorageFiles.noteFailedForce(config.directory());
             }
         }
     }
 
-    private void mendAfterFailure() throws StorageException {
-        if (forceFailed) {
-            current.mend();
+    private void repairIfFsyncFailed() throws StorageException {
+        if (fsyncFailed) {
+            current.repairAfterFailedFsync();
             try {
                 StorageFiles.forgetFailedForce(config.directory());
             } catch (IOException e) {
                 throw LmdbFailures.of(e, "write to", config.directory());
             }
-            forceFailed = false;
+            fsyncFailed = false;
         }
     }
 
@@ -155,8 +155,8 @@ final class LmdbStorage implements StateMachineStorage {
     public void copyTo(Path targetDirectory) throws StorageException {
         synchronized (maintenanceLock) {
             checkOpen();
-            try (Stream<Path> there = Files.list(targetDirectory)) {
-                if (there.findAny().isPresent()) {
+            try (Stream<Path> entries = Files.list(targetDirectory)) {
+                if (entries.findAny().isPresent()) {
                     throw new StorageException(
                             StorageException.Kind.REFUSED,
                             "cannot copy to " + targetDirectory + ": it is not empty: give an empty directory");
@@ -183,13 +183,13 @@ final class LmdbStorage implements StateMachineStorage {
     }
 
     @Override
-    public long reclaimSpace(long stepBytesMax, BooleanSupplier unwanted) throws StorageException {
-        return reclaimSpace(new QuarterPace(), unwanted);
+    public long reclaimSpace(long stepBytesMax, BooleanSupplier cancelled) throws StorageException {
+        return reclaimSpace(new QuarterPace(), cancelled);
     }
 
     /** Rewrites the data file at the given pace if enough of it is free, and returns the bytes freed. */
-    long reclaimSpace(CopyPace pace, BooleanSupplier unwanted) throws StorageException {
-        BooleanSupplier stopped = () -> closing || unwanted.getAsBoolean();
+    long reclaimSpace(CopyPace pace, BooleanSupplier cancelled) throws StorageException {
+        BooleanSupplier stopped = () -> closing || cancelled.getAsBoolean();
         synchronized (maintenanceLock) {
             checkOpen();
             retired.removeIf(generation -> generation.readers().isClosed());
@@ -202,7 +202,7 @@ final class LmdbStorage implements StateMachineStorage {
     }
 
     @Override
-    public boolean rewrite(BooleanSupplier unwanted) throws StorageException {
+    public boolean rewrite(BooleanSupplier cancelled) throws StorageException {
         synchronized (maintenanceLock) {
             checkOpen();
             retired.removeIf(generation -> generation.readers().isClosed());
@@ -213,7 +213,7 @@ final class LmdbStorage implements StateMachineStorage {
             } catch (IOException e) {
                 throw LmdbFailures.of(e, "delete", files.data(before - 1));
             }
-            compact(new EagerPace(), () -> closing || unwanted.getAsBoolean());
+            compact(new EagerPace(), () -> closing || cancelled.getAsBoolean());
             return current.number() != before;
         }
     }
@@ -231,9 +231,9 @@ final class LmdbStorage implements StateMachineStorage {
     @Nullable
     TouchedKeys collectTouched() {
         synchronized (commitLock) {
-            TouchedKeys until = touched;
+            TouchedKeys previous = touched;
             touched = new TouchedKeys();
-            return until;
+            return previous;
         }
     }
 
@@ -248,25 +248,25 @@ final class LmdbStorage implements StateMachineStorage {
         /**
          * Copies the last changes, and renames the new data file into place.
          *
-         * @param rest the keys changed since the last {@code collectTouched}
+         * @param remaining the keys changed since the last {@code collectTouched}
          * @return the new generation
          */
-        Generation run(TouchedKeys rest) throws StorageException;
+        Generation run(TouchedKeys remaining) throws StorageException;
     }
 
     /**
      * Blocks commits, runs {@code finish}, and switches to the generation that it returns. Does nothing if more than
-     * {@code restMax} keys have changed since the last {@link #collectTouched}.
+     * {@code remainingMax} keys have changed since the last {@link #collectTouched}.
      */
-    void swap(int restMax, Finish finish) throws StorageException {
+    void swap(int remainingMax, Finish finish) throws StorageException {
         Generation old = current;
         synchronized (commitLock) {
             checkUsable();
-            TouchedKeys rest = touched == null ? new TouchedKeys() : touched;
-            if (rest.size() > restMax) {
+            TouchedKeys remaining = touched == null ? new TouchedKeys() : touched;
+            if (remaining.size() > remainingMax) {
                 return;
             }
-            Generation next = finish.run(rest);
+            Generation next = finish.run(remaining);
             touched = null;
             writer = new RowWriter(next);
             current = next;
@@ -308,7 +308,7 @@ final class LmdbStorage implements StateMachineStorage {
                 }
                 closed = true;
                 try {
-                    forced(current::sync);
+                    trackFsyncFailure(current::sync);
                 } finally {
                     retired.forEach(generation -> generation.readers().close());
                     current.readers().close();

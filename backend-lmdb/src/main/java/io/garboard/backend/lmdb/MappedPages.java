@@ -20,13 +20,13 @@ final class MappedPages {
 
     private MappedPages() {}
 
-    static boolean hasOwnPages(NativeBytes value) {
+    static boolean hasOverflowPages(NativeBytes value) {
         return value.sizeBytes() >= OVERFLOW_BYTES_MIN && value.sizeBytes() <= NativeBytes.WINDOW_VALUE_BYTES_MAX;
     }
 
     /** Reads a value's overflow pages together, instead of by one fault each. Call before copying the value. */
     static void load(NativeBytes value) {
-        if (hasOwnPages(value) && !isResident(value)) {
+        if (hasOverflowPages(value) && !isResident(value)) {
             long end = value.address() + value.sizeBytes();
             request(value.address(), end);
             await(value.address(), end);

@@ -31,7 +31,7 @@ final class NativeBytes {
 
     static final int WINDOW_VALUE_BYTES_MAX = 1 << WINDOW_BITS;
 
-    private @Nullable Pointer own;
+    private @Nullable Pointer ownedBuffer;
     private int capacityBytes;
     private long address;
     private int sizeBytes;
@@ -135,18 +135,18 @@ final class NativeBytes {
     /** Releases the off-heap buffer if it has grown beyond {@link #KEPT_BYTES}. */
     void trim() {
         if (capacityBytes > KEPT_BYTES) {
-            own = null;
+            ownedBuffer = null;
             capacityBytes = 0;
         }
     }
 
     /** Points this object at the first {@code bytes} bytes of its own buffer, which grows if necessary. */
     private void reserve(int bytes) {
-        Pointer memory = own;
+        Pointer memory = ownedBuffer;
         if (memory == null || bytes > capacityBytes) {
             capacityBytes = Math.max(INITIAL_BYTES, bytes <= KEPT_BYTES ? Integer.highestOneBit(bytes) * 2 : bytes);
             memory = Memory.allocateDirect(RUNTIME, capacityBytes);
-            own = memory;
+            ownedBuffer = memory;
         }
         address = memory.address();
         sizeBytes = bytes;

@@ -30,20 +30,20 @@ final class PageNodes {
     static Node[] of(ByteBuffer page, long number, boolean leaf) throws DamagedException {
         int lower = Short.toUnsignedInt(page.getShort(LOWER_AT));
         int upper = Short.toUnsignedInt(page.getShort(UPPER_AT));
-        boolean room = lower > HEADER_BYTES && lower % 2 == 0 && lower <= upper && upper <= page.capacity();
-        unless(room, number, "has an invalid header");
+        boolean validBounds = lower > HEADER_BYTES && lower % 2 == 0 && lower <= upper && upper <= page.capacity();
+        unless(validBounds, number, "has an invalid header");
         unless(page.getShort(FLAGS_AT) == (leaf ? LEAF : BRANCH), number, "is of the wrong kind");
         Node[] nodes = new Node[(lower - HEADER_BYTES) / 2];
-        long[] places = new long[nodes.length];
+        long[] extents = new long[nodes.length];
         for (int i = 0; i < nodes.length; i++) {
             int offset = Short.toUnsignedInt(page.getShort(HEADER_BYTES + 2 * i));
             unless(offset + Node.HEADER_BYTES <= page.capacity(), number, "has an entry beyond its end");
             Node node = new Node(page, offset);
             unless(!leaf || hasKey(node), number, "has an entry without a key");
             nodes[i] = node;
-            places[i] = ((long) offset << Integer.SIZE) | (leaf ? node.bytesInLeaf() : node.bytesInBranch());
+            extents[i] = ((long) offset << Integer.SIZE) | (leaf ? node.bytesInLeaf() : node.bytesInBranch());
         }
-        unless(sideBySide(places, upper, page.capacity()), number, "has entries that overlap or leave gaps");
+        unless(isContiguous(extents, upper, page.capacity()), number, "has entries that overlap or leave gaps");
         return nodes;
     }
 
@@ -52,14 +52,14 @@ final class PageNodes {
     }
 
     /** Whether the packed (offset, size) pairs, padded to even sizes, exactly cover {@code from} to {@code to}. */
-    private static boolean sideBySide(long[] places, int from, int to) {
-        Arrays.sort(places);
+    private static boolean isContiguous(long[] extents, int from, int to) {
+        Arrays.sort(extents);
         long end = from;
-        for (long place : places) {
-            if (place >>> Integer.SIZE != end) {
+        for (long extent : extents) {
+            if (extent >>> Integer.SIZE != end) {
                 return false;
             }
-            end += ((place & 0xffffffffL) + 1) & ~1L;
+            end += ((extent & 0xffffffffL) + 1) & ~1L;
         }
         return end == to;
     }

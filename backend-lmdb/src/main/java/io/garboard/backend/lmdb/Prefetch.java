@@ -48,8 +48,7 @@ final class Prefetch {
     }
 
     static Prefetch ofList(int rows) {
-        return new Prefetch(
-                true, Math.min(Math.max(rows, DiskTurns.REQUESTS_MIN), DiskTurns.OF_PROCESS.listRequests()));
+        return new Prefetch(true, Math.min(Math.max(rows, DiskTurns.REQUESTS_MIN), DiskTurns.SHARED.listRequests()));
     }
 
     static Prefetch ofScan() {
@@ -60,7 +59,7 @@ final class Prefetch {
      * Records a visited row; call it for each row, in key order. The addresses of the next leaf pages are unknown, so
      * this reads ahead only while the access looks sequential.
      */
-    void passed(NativeBytes key) {
+    void onRowVisited(NativeBytes key) {
         long page = key.address() - key.address() % PAGE_BYTES;
         if (page == leaf) {
             return;
@@ -84,9 +83,9 @@ final class Prefetch {
     }
 
     /** Prefetches the cursor's value and the next ones if it is not in memory. Call before copying the value. */
-    void scannedValue(Dbi<NativeBytes> table, Txn<NativeBytes> txn, Cursor<NativeBytes> cursor) {
+    void beforeValueCopy(Dbi<NativeBytes> table, Txn<NativeBytes> txn, Cursor<NativeBytes> cursor) {
         NativeBytes value = cursor.val();
-        if (!MappedPages.hasOwnPages(value)) {
+        if (!MappedPages.hasOverflowPages(value)) {
             return;
         }
         usedBytes += value.sizeBytes();
@@ -107,8 +106,8 @@ final class Prefetch {
             long bytes = 0;
             boolean onRow = ahead.get(key, GetOp.MDB_SET_KEY);
             for (int i = 0; onRow && i < ROWS_AHEAD && requests < starts.length && bytes < 2 * WINDOW_BYTES; i++) {
-                if (MappedPages.hasOwnPages(ahead.val())) {
-                    want(ahead.val());
+                if (MappedPages.hasOverflowPages(ahead.val())) {
+                    enqueue(ahead.val());
                     bytes += ahead.val().sizeBytes();
                     valuesAhead++;
                 }
@@ -121,20 +120,20 @@ final class Prefetch {
     /** Queues a value of a multi-key read for prefetching. Call {@link #flush} after the last one. */
     void add(NativeBytes value) {
         usedBytes += value.sizeBytes();
-        want(value);
+        enqueue(value);
     }
 
-    private void want(NativeBytes value) {
+    private void enqueue(NativeBytes value) {
         if (MappedPages.isResident(value)) {
             return;
         }
         long end = value.address() + value.sizeBytes();
         for (long at = value.address() - value.address() % PAGE_BYTES; at < end; at += REQUEST_BYTES) {
-            want(at, Math.min(end, at + REQUEST_BYTES));
+            enqueue(at, Math.min(end, at + REQUEST_BYTES));
         }
     }
 
-    private void want(long start, long end) {
+    private void enqueue(long start, long end) {
         int last = requests - 1;
         if (last >= 0
                 && start >= starts[last]
@@ -156,9 +155,9 @@ final class Prefetch {
             return;
         }
         if (forList) {
-            DiskTurns.OF_PROCESS.readForList(requests, this::read);
+            DiskTurns.SHARED.readForList(requests, this::read);
         } else {
-            DiskTurns.OF_PROCESS.readForScan(this::read);
+            DiskTurns.SHARED.readForScan(this::read);
         }
     }
 

@@ -11,15 +11,15 @@ import java.util.function.BooleanSupplier;
  */
 final class QuarterPace implements CopyPace {
 
-    private static final int PART = 4;
-    private static final double TIMES_AS_FAST = 2;
+    private static final int DUTY_CYCLE_DIVISOR = 4;
+    private static final double COMMIT_RATE_FACTOR = 2;
     private static final long BYTES_PER_SECOND_MIN = 32L << 20;
 
     /** A WAL fsync may wait behind one step, so a step is sized to take about as long as a WAL fsync. */
     private static final long STEP_BYTES = 256 << 10;
 
     /** The interval at which a pause checks for cancellation. */
-    private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+    private static final long CANCEL_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
     @Override
     public long stepBytes() {
@@ -27,23 +27,24 @@ final class QuarterPace implements CopyPace {
     }
 
     @Override
-    public void rest(Progress progress, BooleanSupplier stopped) {
+    public void pause(Progress progress, BooleanSupplier stopped) {
         long startNanos = System.nanoTime();
-        long restNanos = restNanos(progress);
-        long leftNanos = restNanos;
+        long pauseNanos = pauseNanos(progress);
+        long leftNanos = pauseNanos;
         // An interrupted thread cannot park, so it skips the pause instead of spinning.
         while (leftNanos > 0
                 && !stopped.getAsBoolean()
                 && !Thread.currentThread().isInterrupted()) {
-            LockSupport.parkNanos(this, Math.min(leftNanos, LOOK_NANOS));
-            leftNanos = restNanos - (System.nanoTime() - startNanos);
+            LockSupport.parkNanos(this, Math.min(leftNanos, CANCEL_POLL_NANOS));
+            leftNanos = pauseNanos - (System.nanoTime() - startNanos);
         }
     }
 
-    static long restNanos(Progress progress) {
+    static long pauseNanos(Progress progress) {
         double committedPerNano = (double) progress.committedBytes() / progress.elapsedNanos();
-        double bytesPerNanoMin = Math.max(BYTES_PER_SECOND_MIN / 1e9, committedPerNano * TIMES_AS_FAST);
-        double nanos = Math.min((double) progress.stepNanos() * PART, progress.stepBytes() / bytesPerNanoMin);
+        double bytesPerNanoMin = Math.max(BYTES_PER_SECOND_MIN / 1e9, committedPerNano * COMMIT_RATE_FACTOR);
+        double nanos =
+                Math.min((double) progress.stepNanos() * DUTY_CYCLE_DIVISOR, progress.stepBytes() / bytesPerNanoMin);
         return Math.max(0, Math.round(nanos) - progress.stepNanos());
     }
 }

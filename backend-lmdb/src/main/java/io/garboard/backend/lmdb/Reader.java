@@ -22,7 +22,7 @@ final class Reader {
     private final NativeBytes key = new NativeBytes();
     private final List<Cursor<NativeBytes>> cursors = new ArrayList<>(2);
     private @Nullable RowFinder finder;
-    private boolean atRest = true;
+    private boolean idle = true;
     private boolean open = true;
 
     /** Creates a read transaction, which is inactive until {@link #renew}. */
@@ -38,14 +38,14 @@ final class Reader {
     /** Restarts the read transaction on a snapshot of the latest commit. */
     void renew() {
         txn.renew();
-        atRest = false;
+        idle = false;
     }
 
     /** Closes all cursors, and releases the transaction's snapshot. */
     void reset() {
         closeCursors();
         txn.reset();
-        atRest = true;
+        idle = true;
     }
 
     Txn<NativeBytes> txn() {
@@ -92,7 +92,7 @@ final class Reader {
     void shutDown() {
         open = false;
         closeCursors();
-        if (atRest) {
+        if (idle) {
             txn.renew(); // lmdbjava frees a transaction only if it is active
         }
         txn.close();

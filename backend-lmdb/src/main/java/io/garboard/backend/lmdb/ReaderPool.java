@@ -19,7 +19,7 @@ final class ReaderPool {
     private final Env<NativeBytes> env;
     private final int readersMax;
     private final List<Reader> all = new ArrayList<>();
-    private final ConcurrentLinkedDeque<Reader> atRest = new ConcurrentLinkedDeque<>();
+    private final ConcurrentLinkedDeque<Reader> idle = new ConcurrentLinkedDeque<>();
     private final AtomicInteger inUse = new AtomicInteger();
     private volatile boolean retired;
     private boolean closed;
@@ -51,7 +51,7 @@ final class ReaderPool {
     }
 
     private @Nullable Reader takeOrMake() throws StorageException {
-        Reader reader = atRest.pollFirst();
+        Reader reader = idle.pollFirst();
         if (reader != null) {
             return reader;
         }
@@ -84,7 +84,7 @@ final class ReaderPool {
         synchronized (reader) {
             if (reader.isOpen()) {
                 reader.reset();
-                atRest.addFirst(reader);
+                idle.addFirst(reader);
             }
         }
         countDown();

@@ -77,8 +77,8 @@ final class RowBatch {
             } else {
                 addresses[index] = row.address();
                 sizesBytes[index] = row.sizeBytes();
-                prefetch.passed(reader.foundKey());
-                if (MappedPages.hasOwnPages(row)) {
+                prefetch.onRowVisited(reader.foundKey());
+                if (MappedPages.hasOverflowPages(row)) {
                     cold = cold || (large++ % SAMPLE_ROWS == 0 && !MappedPages.isResident(row));
                     if (cold) {
                         prefetch.add(row);

@@ -41,25 +41,25 @@ final class RowCopy {
     private final List<TableCopy> listed;
 
     private final NativeBytes key = new NativeBytes();
-    private int copying;
+    private int tableIndex;
 
     private final Prefetch prefetch = Prefetch.ofScan();
     private boolean atEnd;
     private TouchedKeys touched = new TouchedKeys();
-    private int broughtOver;
+    private int recopiedCount;
 
     /** How far a table has been copied. */
     private static final class TableCopy {
         private final Dbi<NativeBytes> from;
         private final Dbi<NativeBytes> to;
-        private final long entriesAtFirst;
+        private final long initialEntries;
         private byte @Nullable [] lastKey;
         private boolean complete;
 
         TableCopy(Dbi<NativeBytes> from, Dbi<NativeBytes> to, Txn<NativeBytes> read) {
             this.from = from;
             this.to = to;
-            this.entriesAtFirst = from.stat(read).entries;
+            this.initialEntries = from.stat(read).entries;
         }
 
         boolean hasPassed(NativeBytes encodedKey) {
@@ -77,7 +77,7 @@ final class RowCopy {
             listed = List.copyOf(tables);
             addAll(from.unlisted(), to.unlisted(), read);
         }
-        tables.sort(Comparator.comparingLong(table -> table.entriesAtFirst));
+        tables.sort(Comparator.comparingLong(table -> table.initialEntries));
     }
 
     private void addAll(List<Dbi<NativeBytes>> fromTables, List<Dbi<NativeBytes>> toTables, Txn<NativeBytes> read) {
@@ -86,9 +86,9 @@ final class RowCopy {
         }
     }
 
-    /** Returns whether all keys passed to {@link #bringOver} have been processed. */
-    boolean isThroughTouched() {
-        return broughtOver == touched.size();
+    /** Returns whether all keys passed to {@link #recopy} have been processed. */
+    boolean hasRecopiedAll() {
+        return recopiedCount == touched.size();
     }
 
     /** Whether the last step came to the end of the last table. */
@@ -97,12 +97,12 @@ final class RowCopy {
     }
 
     /** Queues keys for the next steps to recopy. They must include every key changed since the previous call. */
-    void bringOver(TouchedKeys keys) {
-        if (!isThroughTouched()) {
+    void recopy(TouchedKeys keys) {
+        if (!hasRecopiedAll()) {
             throw new IllegalStateException("the previous touched keys have not all been copied");
         }
         touched = keys;
-        broughtOver = 0;
+        recopiedCount = 0;
     }
 
     /**
@@ -116,11 +116,11 @@ final class RowCopy {
         try (Txn<NativeBytes> read = from.beginRead();
                 Txn<NativeBytes> write = to.beginWrite()) {
             long bytes = 0;
-            while (bytes < bytesMax && !isThroughTouched()) {
-                bytes += bringOver(broughtOver++, read, write);
+            while (bytes < bytesMax && !hasRecopiedAll()) {
+                bytes += recopy(recopiedCount++, read, write);
             }
             while (bytes < bytesMax && !atEnd) {
-                bytes += copyRows(tables.get(copying), bytesMax - bytes, read, write);
+                bytes += copyRows(tables.get(tableIndex), bytesMax - bytes, read, write);
             }
             write.commit();
             return bytes;
@@ -129,7 +129,7 @@ final class RowCopy {
         }
     }
 
-    private long bringOver(int index, Txn<NativeBytes> read, Txn<NativeBytes> write) {
+    private long recopy(int index, Txn<NativeBytes> read, Txn<NativeBytes> write) {
         RowKey.encode(touched.key(index), key);
         TableCopy table = listed.get(touched.table(index).id());
         if (!table.hasPassed(key)) {
@@ -152,8 +152,8 @@ final class RowCopy {
             while (onRow) {
                 NativeBytes row = cursor.key();
                 NativeBytes value = cursor.val();
-                prefetch.passed(row);
-                prefetch.scannedValue(table.from, read, cursor);
+                prefetch.onRowVisited(row);
+                prefetch.beforeValueCopy(table.from, read, cursor);
                 table.to.put(write, row, value, AT_THE_END);
                 bytes += (long) row.sizeBytes() + value.sizeBytes();
 
@@ -167,28 +167,28 @@ final class RowCopy {
                 table.lastKey = cursor.key().copy();
             }
         }
-        endOf(table);
+        finishTable(table);
         return bytes;
     }
 
     /** Moves the cursor to the first row after the given key (null: the first row). Returns false if there is none. */
-    private boolean seek(Cursor<NativeBytes> cursor, byte @Nullable [] behind) {
-        if (behind == null) {
+    private boolean seek(Cursor<NativeBytes> cursor, byte @Nullable [] afterKey) {
+        if (afterKey == null) {
             return cursor.seek(SeekOp.MDB_FIRST);
         }
-        key.set(behind);
+        key.set(afterKey);
         boolean found = cursor.get(key, GetOp.MDB_SET_RANGE);
-        boolean isBehind = found && cursor.key().compareTo(behind) != 0;
-        return isBehind || (found && cursor.seek(SeekOp.MDB_NEXT));
+        boolean isAfter = found && cursor.key().compareTo(afterKey) != 0;
+        return isAfter || (found && cursor.seek(SeekOp.MDB_NEXT));
     }
 
     /** Moves to the next table. The last one is never marked complete, so that later steps append its new rows. */
-    private void endOf(TableCopy table) {
-        if (copying == tables.size() - 1) {
+    private void finishTable(TableCopy table) {
+        if (tableIndex == tables.size() - 1) {
             atEnd = true;
         } else {
             table.complete = true;
-            copying++;
+            tableIndex++;
         }
     }
 }

@@ -15,14 +15,14 @@ import org.lmdbjava.GetOp;
 final class RowFinder {
 
     /** The cap on n in the backoff: after n consecutive cursor steps miss, 2^n lookups do not try a step. */
-    private static final int VAIN_STEPS_MAX = 6;
+    private static final int MISSED_STEPS_MAX = 6;
 
     private final Dbi<NativeBytes> table;
     private final Cursor<NativeBytes> cursor;
     private final NativeBytes key;
     private boolean onRow;
-    private int vainSteps;
-    private int withoutStep;
+    private int missedSteps;
+    private int lookupsUntilStep;
 
     /** Creates a finder that uses {@code key} as its buffer for lookup keys. */
     RowFinder(Dbi<NativeBytes> table, Cursor<NativeBytes> cursor, NativeBytes key) {
@@ -51,16 +51,16 @@ final class RowFinder {
     }
 
     private boolean step(byte[] wanted) {
-        if (withoutStep > 0) {
-            withoutStep--;
+        if (lookupsUntilStep > 0) {
+            lookupsUntilStep--;
             return false;
         }
         if (cursor.next() && cursor.key().isEqual(wanted, RowKey.ROW)) {
-            vainSteps = 0;
+            missedSteps = 0;
             return true;
         }
-        vainSteps = Math.min(vainSteps + 1, VAIN_STEPS_MAX);
-        withoutStep = 1 << vainSteps;
+        missedSteps = Math.min(missedSteps + 1, MISSED_STEPS_MAX);
+        lookupsUntilStep = 1 << missedSteps;
         return false;
     }
 }

@@ -116,11 +116,11 @@ final class RowWriter implements WriteBatch.Visitor {
     /** Returns whether {@code key} sorts after every row of {@code table} and, if so, records it as the last key. */
     private boolean isLast(Table table, byte[] key) {
         byte[] last = lastKeys.computeIfAbsent(table, this::readLastKey);
-        boolean behind = last == NONE || Arrays.compareUnsigned(key, last) > 0;
-        if (behind) {
+        boolean isAfterLast = last == NONE || Arrays.compareUnsigned(key, last) > 0;
+        if (isAfterLast) {
             lastKeys.put(table, key);
         }
-        return behind;
+        return isAfterLast;
     }
 
     private byte[] readLastKey(Table table) {

@@ -54,7 +54,10 @@ final class TreeCheck {
         boolean plain = content == Content.FREE_PAGES || tree.flags() == 0;
         unless(plain, tree.root(), "is the root of a tree with unexpected flags");
         if (!tree.isEmpty()) {
-            unless(tree.depth() > 0 && tree.depth() <= DEPTH_MAX, tree.root(), "is the root of a tree with an invalid depth");
+            unless(
+                    tree.depth() > 0 && tree.depth() <= DEPTH_MAX,
+                    tree.root(),
+                    "is the root of a tree with an invalid depth");
             walk(tree.root(), tree.depth(), content, tables);
         }
     }
@@ -63,7 +66,7 @@ final class TreeCheck {
     private void walk(long number, int levels, Content content, List<TreeRecord> tables)
             throws IOException, DamagedException {
         claim(number);
-        ByteBuffer page = readable(number);
+        ByteBuffer page = readPage(number);
         Node[] nodes = PageNodes.of(page, number, levels == 1);
         if (levels == 1) {
             checkLeaf(nodes, number, content, tables);
@@ -77,7 +80,7 @@ final class TreeCheck {
     }
 
     /** Reads a page, and checks that it is within the file and that its header has the right page number. */
-    private ByteBuffer readable(long number) throws IOException, DamagedException {
+    private ByteBuffer readPage(long number) throws IOException, DamagedException {
         unless(number < file.pages(), number, "is not in the file, which ends before it: it has been cut off");
         ByteBuffer page = file.page(number);
         unless(page.getLong(0) == number, number, "has the wrong page number");
@@ -123,10 +126,10 @@ final class TreeCheck {
     private void checkBigValue(long number, long valueBytes, Content content) throws IOException, DamagedException {
         unless(content != Content.TABLES, number, "is an overflow page, which the table directory cannot have");
         claim(number);
-        ByteBuffer first = readable(number);
+        ByteBuffer first = readPage(number);
         long pages = Integer.toUnsignedLong(first.getInt(12));
-        boolean large = PAGE_HEADER_BYTES + valueBytes <= pages * file.pageBytes() && valueBytes <= Integer.MAX_VALUE;
-        unless(large && first.getShort(10) == OVERFLOW, number, "is not the first overflow page of a value");
+        boolean fits = PAGE_HEADER_BYTES + valueBytes <= pages * file.pageBytes() && valueBytes <= Integer.MAX_VALUE;
+        unless(fits && first.getShort(10) == OVERFLOW, number, "is not the first overflow page of a value");
         unless(
                 number + pages <= file.pages(),
                 number,

@@ -14,7 +14,7 @@ class CompactionModelTest {
     Path directory;
 
     @Test
-    void whatIsWrittenBetweenTheStepsIsThereAndNothingElse() throws Exception {
+    void compactionPreservesExactlyTheWritesBetweenItsSteps() throws Exception {
         Long only = Long.getLong("seed");
         long first = only == null ? 1 : only;
         long last = only == null ? SEEDS : only;

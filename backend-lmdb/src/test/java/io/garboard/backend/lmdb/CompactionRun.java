@@ -99,7 +99,7 @@ final class CompactionRun implements CopyPace {
     }
 
     @Override
-    public void rest(Progress progress, BooleanSupplier stopped) {
+    public void pause(Progress progress, BooleanSupplier stopped) {
         try {
             while (commitsLeft > 0 && random.nextInt(3) > 0) {
                 commitsLeft--;

@@ -34,7 +34,7 @@ class CompactionTest {
     Path directory;
 
     @Test
-    void givesRoomBackAndKeepsViewsThatAreOpen() throws StorageException, IOException {
+    void reclaimsSpaceAndKeepsOpenViewsValid() throws StorageException, IOException {
         try (StateMachineStorage storage = Opened.open(directory, EAGER)) {
             Opened.putRevisions(storage, 0, 20_000, 1000);
             try (ReadView before = storage.openReadView()) {
@@ -111,7 +111,7 @@ class CompactionTest {
     }
 
     @Test
-    void isBrokenOffWhenTheStorageIsClosed() throws Exception {
+    void closingTheStorageAbortsCompaction() throws Exception {
         ExecutorService threads = Executors.newSingleThreadExecutor();
         LmdbStorage storage = (LmdbStorage) Opened.open(directory, EAGER);
         try {
@@ -189,7 +189,7 @@ class CompactionTest {
 
     /** What is left of a compaction that could not delete it is no part of the next. */
     @Test
-    void anUnfinishedCopyIsNotAddedTo() throws StorageException, IOException {
+    void unfinishedCopyIsNotReused() throws StorageException, IOException {
         Path other = Files.createDirectory(directory.resolve("other"));
         try (StateMachineStorage unfinished = Opened.open(other)) {
             Opened.putRevisions(unfinished, 1_000_000, 1_000_100, 1000);
@@ -219,7 +219,7 @@ class CompactionTest {
             }
 
             @Override
-            public void rest(Progress progress, BooleanSupplier stopped) {
+            public void pause(Progress progress, BooleanSupplier stopped) {
                 try {
                     rest.run(stopped);
                 } catch (StorageException e) {

@@ -53,7 +53,7 @@ class DataFileCheckTest {
     }
 
     @Test
-    void noDamageToTheStructureEndsTheProcess() throws IOException {
+    void structuralCorruptionNeverCrashesTheProcess() throws IOException {
         byte[] whole = Files.readAllBytes(file());
         SplittableRandom random = new SplittableRandom(seed);
         int found = 0;
@@ -96,7 +96,7 @@ class DataFileCheckTest {
 
     /** LMDB does not write pages that were allocated and freed in one transaction. */
     @Test
-    void aFileThatLacksOnlyPagesThatNothingUsesIsWhole() throws StorageException, IOException {
+    void fileMissingOnlyUnusedPagesIsValid() throws StorageException, IOException {
         try (RandomAccessFile inout = new RandomAccessFile(file().toFile(), "rw")) {
             for (int meta = 0; meta < 2; meta++) {
                 inout.seek(meta * PAGE_BYTES + LAST_PAGE_AT);
@@ -114,7 +114,7 @@ class DataFileCheckTest {
 
     /** What a compaction copies has as many pages as before. */
     @Test
-    void aLongValueThatWasShortenedInItsTransactionIsWhole() throws StorageException {
+    void longValueShortenedInItsTransactionIsValid() throws StorageException {
         try (StateMachineStorage storage = Opened.open(directory)) {
             WriteBatch batch = new WriteBatch();
             batch.put(Opened.META, new byte[] {1}, new byte[50_000]);
@@ -128,7 +128,7 @@ class DataFileCheckTest {
     }
 
     @Test
-    void aFileThatLacksAPageInUseIsNot() throws StorageException, IOException {
+    void fileMissingAUsedPageIsCorrupt() throws StorageException, IOException {
         try (StateMachineStorage storage = Opened.open(directory)) {
             Opened.putRevisions(storage, 10_000, 12_000, 1_000);
         }

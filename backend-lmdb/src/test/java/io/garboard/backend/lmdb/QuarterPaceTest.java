@@ -30,7 +30,7 @@ class QuarterPaceTest {
     }
 
     @Test
-    void noFigureIsTooLarge() {
+    void extremeInputsDoNotOverflow() {
         assertThat(rest(MILLI, Long.MAX_VALUE, Long.MAX_VALUE, Long.MAX_VALUE)).isEqualTo(3 * MILLI);
         assertThat(rest(Long.MAX_VALUE, Long.MAX_VALUE, Long.MAX_VALUE, 0)).isNotNegative();
     }
@@ -39,11 +39,11 @@ class QuarterPaceTest {
     void returnsAtOnceIfItIsStopped() {
         CopyPace.Progress endless = new CopyPace.Progress(Long.MAX_VALUE / 8, Long.MAX_VALUE, Long.MAX_VALUE, 0);
         AtomicInteger checks = new AtomicInteger();
-        new QuarterPace().rest(endless, () -> checks.incrementAndGet() > 0);
+        new QuarterPace().pause(endless, () -> checks.incrementAndGet() > 0);
         assertThat(checks).hasValue(1);
     }
 
     private static long rest(long stepNanos, long stepBytes, long elapsedNanos, long committedBytes) {
-        return QuarterPace.restNanos(new CopyPace.Progress(stepNanos, stepBytes, elapsedNanos, committedBytes));
+        return QuarterPace.pauseNanos(new CopyPace.Progress(stepNanos, stepBytes, elapsedNanos, committedBytes));
     }
 }

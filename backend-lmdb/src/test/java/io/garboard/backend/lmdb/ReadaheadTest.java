@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ReadaheadTest {
 
     @Test
-    void theKernelIsToldThatTheMapIsReadAtRandom(@TempDir Path directory) throws Exception {
+    void memoryMapIsAdvisedForRandomAccess(@TempDir Path directory) throws Exception {
         String real = directory.toRealPath().toString();
         StateMachineStorage storage = Opened.open(directory, Map.of());
         try (storage) {

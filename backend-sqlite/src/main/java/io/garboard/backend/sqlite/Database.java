@@ -102,7 +102,7 @@ final class Database {
      * appended to SQLite's WAL without an fsync (synchronous = NORMAL).
      */
     Connection openWriter() throws SQLException, IOException {
-        repairFailedForce();
+        repairFailedFsync();
         SQLiteConfig config = config(WRITER_CACHE_KIB);
         config.setJournalMode(SQLiteConfig.JournalMode.WAL);
         Connection connection = connect(file, config);
@@ -153,24 +153,24 @@ final class Database {
     }
 
     /** Records a failed fsync, so that the next {@link #openWriter} rewrites SQLite's WAL. */
-    void noteFailedForce() {
+    void noteFailedFsync() {
         StorageFiles.noteFailedForce(directory);
     }
 
     /** Rewrites the WAL after a failed fsync, since the next fsync would skip the pages that failed. */
-    void repairFailedForce() throws IOException {
+    void repairFailedFsync() throws IOException {
         if (StorageFiles.hasFailedForce(directory)) {
             // Rewriting SQLite's WAL suffices: all unsynced data is in it, and will be checkpointed again.
             if (!Files.notExists(wal())) {
                 StorageFiles.writeBack(wal(), Long.MAX_VALUE);
             }
-            force();
+            fsyncWal();
             StorageFiles.forgetFailedForce(directory);
         }
     }
 
     /** Fsyncs SQLite's WAL, if it exists. Commits that have left it were fsynced by their checkpoint. */
-    void force() throws IOException {
+    void fsyncWal() throws IOException {
         if (Files.notExists(wal())) {
             return;
         }

@@ -51,8 +51,8 @@ final class HeaderCheck {
             }
             long pageBytes = header.getShort(PAGE_SIZE_AT) == 1 ? 65_536 : header.getShort(PAGE_SIZE_AT);
             long expected = Integer.toUnsignedLong(header.getInt(PAGES_AT)) * pageBytes;
-            boolean allIsInIt = Files.notExists(wal) || Files.size(wal) == 0;
-            if (allIsInIt && in.length() < expected) {
+            boolean walIsEmpty = Files.notExists(wal) || Files.size(wal) == 0;
+            if (walIsEmpty && in.length() < expected) {
                 throw corrupt(file, "it has " + in.length() + " of " + expected + " bytes: it has been cut off");
             }
         } catch (EOFException e) {

@@ -22,7 +22,7 @@ final class Reader {
 
     private final Connection connection;
     private final PreparedStatement firstRead;
-    private final Map<String, ArrayDeque<PreparedStatement>> atRest = new HashMap<>();
+    private final Map<String, ArrayDeque<PreparedStatement>> idleStatements = new HashMap<>();
     private final List<RowStream> streams = new ArrayList<>(2);
     private boolean failed;
     private boolean open = true;
@@ -61,13 +61,13 @@ final class Reader {
 
     /** Borrows a cached statement, or prepares a new one. Return it with {@link #putBack}. */
     PreparedStatement take(String sql) throws SQLException {
-        ArrayDeque<PreparedStatement> spare = atRest.get(sql);
+        ArrayDeque<PreparedStatement> spare = idleStatements.get(sql);
         PreparedStatement statement = spare == null ? null : spare.pollFirst();
         return statement == null ? connection.prepareStatement(sql) : statement;
     }
 
     void putBack(String sql, PreparedStatement statement) {
-        atRest.computeIfAbsent(sql, key -> new ArrayDeque<>(2)).addFirst(statement);
+        idleStatements.computeIfAbsent(sql, key -> new ArrayDeque<>(2)).addFirst(statement);
     }
 
     void started(RowStream stream) {

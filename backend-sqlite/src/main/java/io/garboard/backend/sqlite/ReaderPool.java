@@ -11,12 +11,12 @@ import org.jspecify.annotations.Nullable;
 final class ReaderPool {
 
     /** The maximum number of idle connections. Any further one is closed when it is released. */
-    private static final int AT_REST_MAX = 32;
+    private static final int IDLE_MAX = 32;
 
     private final Database database;
     private final int readersMax;
     private final Set<Reader> all = new HashSet<>();
-    private final ArrayDeque<Reader> atRest = new ArrayDeque<>();
+    private final ArrayDeque<Reader> idle = new ArrayDeque<>();
     private int inUse;
     private boolean closed;
 
@@ -65,7 +65,7 @@ final class ReaderPool {
                     "all " + readersMax + " readers of " + database.file()
                             + " are in use: close read views sooner, or raise " + SqliteOptions.MAX_READERS.name());
         }
-        Reader reader = atRest.pollFirst();
+        Reader reader = idle.pollFirst();
         if (reader == null) {
             reader = new Reader(database.openReader());
             all.add(reader);
@@ -78,8 +78,8 @@ final class ReaderPool {
         boolean reusable = unpin(reader);
         synchronized (this) {
             inUse--;
-            if (reusable && atRest.size() < AT_REST_MAX) {
-                atRest.addFirst(reader);
+            if (reusable && idle.size() < IDLE_MAX) {
+                idle.addFirst(reader);
             } else {
                 all.remove(reader);
                 shutDown(reader);
@@ -118,6 +118,6 @@ final class ReaderPool {
         closed = true;
         all.forEach(ReaderPool::shutDown);
         all.clear();
-        atRest.clear();
+        idle.clear();
     }
 }

@@ -30,11 +30,11 @@ final class SqliteFailures {
     /**
      * Translates an exception from the JDBC driver.
      *
-     * @param doing the failed operation, for the message, such as "commit to" or "read from"
+     * @param operation the failed operation, for the message, such as "commit to" or "read from"
      */
-    static StorageException of(SQLException e, String doing, Path file) {
+    static StorageException of(SQLException e, String operation, Path file) {
         Kind kind = kind(e, file);
-        String what = "cannot " + doing + " " + file + ": " + e.getMessage();
+        String what = "cannot " + operation + " " + file + ": " + e.getMessage();
         return switch (kind) {
             case FULL ->
                 new StorageException(
@@ -47,12 +47,12 @@ final class SqliteFailures {
         };
     }
 
-    static StorageException of(IOException e, String doing, Path file) {
-        return FileFailures.of(e, "cannot " + doing + " " + file, file);
+    static StorageException of(IOException e, String operation, Path file) {
+        return FileFailures.of(e, "cannot " + operation + " " + file, file);
     }
 
     /** Returns whether the cause is SQLite's failure to fsync a file or directory. */
-    static boolean isFailedForce(StorageException failure) {
+    static boolean isFailedFsync(StorageException failure) {
         return failure.getCause() instanceof SQLiteException e
                 && (e.getResultCode() == SQLiteErrorCode.SQLITE_IOERR_FSYNC
                         || e.getResultCode() == SQLiteErrorCode.SQLITE_IOERR_DIR_FSYNC);

@@ -97,8 +97,8 @@ final class SqliteStorage implements StateMachineStorage {
             done = true;
             return after;
         } catch (StorageException e) {
-            if (SqliteFailures.isFailedForce(e)) {
-                database.noteFailedForce();
+            if (SqliteFailures.isFailedFsync(e)) {
+                database.noteFailedFsync();
             }
             throw e;
         } finally {
@@ -157,16 +157,16 @@ final class SqliteStorage implements StateMachineStorage {
     public void sync() throws StorageException {
         synchronized (commitLock) {
             checkOpen();
-            force();
+            fsyncWal();
         }
     }
 
-    private void force() throws StorageException {
+    private void fsyncWal() throws StorageException {
         try {
-            database.repairFailedForce();
-            database.force();
+            database.repairFailedFsync();
+            database.fsyncWal();
         } catch (IOException e) {
-            database.noteFailedForce();
+            database.noteFailedFsync();
             throw new StorageException(
                     StorageException.Kind.CORRUPT,
                     "cannot fsync " + database.wal() + ": " + e + ": the latest commits may be lost; check the disk",
@@ -192,8 +192,8 @@ final class SqliteStorage implements StateMachineStorage {
     public void copyTo(Path targetDirectory) throws StorageException {
         synchronized (maintenanceLock) {
             checkOpen();
-            try (Stream<Path> there = Files.list(targetDirectory)) {
-                if (there.findAny().isPresent()) {
+            try (Stream<Path> entries = Files.list(targetDirectory)) {
+                if (entries.findAny().isPresent()) {
                     throw new StorageException(
                             StorageException.Kind.REFUSED,
                             "cannot copy to " + targetDirectory + ": it is not empty: give an empty directory");
@@ -218,34 +218,34 @@ final class SqliteStorage implements StateMachineStorage {
     public long reclaimSpace(long stepBytesMax) throws StorageException {
         synchronized (maintenanceLock) {
             checkOpen();
-            long given = 0;
-            while (given < stepBytesMax) {
-                long step = vacuum(Math.max(1, (stepBytesMax - given) / Database.PAGE_BYTES));
+            long freedBytes = 0;
+            while (freedBytes < stepBytesMax) {
+                long step = vacuum(Math.max(1, (stepBytesMax - freedBytes) / Database.PAGE_BYTES));
                 if (step == 0) {
                     break;
                 }
-                given += step;
+                freedBytes += step;
             }
-            return given;
+            return freedBytes;
         }
     }
 
     /** Runs VACUUM, which blocks commits. Nothing else packs half-empty pages and reliably erases old values. */
     @Override
-    public boolean rewrite(BooleanSupplier unwanted) throws StorageException {
+    public boolean rewrite(BooleanSupplier cancelled) throws StorageException {
         synchronized (maintenanceLock) {
             checkOpen();
             // VACUUM writes one copy to a temporary file, and another to SQLite's WAL.
             StorageFiles.requireSpace(config.directory(), 2 * size.inUseBytes());
             // Checkpoint first, so that a retry adds no second copy to the WAL while a long read pins the first.
-            return checkpoint(unwanted) && succeeds(writer -> writer.rebuild(unwanted)) && checkpoint(unwanted);
+            return checkpoint(cancelled) && succeeds(writer -> writer.rebuild(cancelled)) && checkpoint(cancelled);
         }
     }
 
     /** Checkpoints and truncates SQLite's WAL, retrying while older views prevent it. Returns false if cancelled. */
-    private boolean checkpoint(BooleanSupplier unwanted) throws StorageException {
+    private boolean checkpoint(BooleanSupplier cancelled) throws StorageException {
         for (int i = 0; i < CHECKPOINT_ATTEMPTS; i++) {
-            if (unwanted.getAsBoolean()) {
+            if (cancelled.getAsBoolean()) {
                 return false;
             }
             if (succeeds(Writer::emptyWal)) {
@@ -306,7 +306,7 @@ final class SqliteStorage implements StateMachineStorage {
                 }
                 closed = true;
                 try {
-                    force();
+                    fsyncWal();
                 } finally {
                     readers.close();
                     closeWriter(); // closing the last connection checkpoints SQLite's WAL

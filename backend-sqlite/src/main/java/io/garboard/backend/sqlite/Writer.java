@@ -45,8 +45,8 @@ final class Writer implements WriteBatch.Visitor {
     private final Database database;
     private final Connection connection;
     private final List<TableRows> tables;
-    private final List<HalfWriter> revisions = new ArrayList<>();
-    private final List<HalfWriter> rows = new ArrayList<>();
+    private final List<SqlTableWriter> revisions = new ArrayList<>();
+    private final List<SqlTableWriter> rows = new ArrayList<>();
     private final PreparedStatement pageCount;
     private final PreparedStatement freePageCount;
     private final long maxPages;
@@ -66,8 +66,8 @@ final class Writer implements WriteBatch.Visitor {
         connection.setAutoCommit(false);
         createTables();
         for (TableRows table : tables) {
-            revisions.add(new HalfWriter(connection, table.putRevision, table.deleteRevision));
-            rows.add(new HalfWriter(connection, table.putRow, table.deleteRow));
+            revisions.add(new SqlTableWriter(connection, table.putRevision, table.deleteRevision));
+            rows.add(new SqlTableWriter(connection, table.putRow, table.deleteRow));
         }
         pageCount = connection.prepareStatement("PRAGMA page_count");
         freePageCount = connection.prepareStatement("PRAGMA freelist_count");
@@ -188,7 +188,7 @@ final class Writer implements WriteBatch.Visitor {
     }
 
     /** Rebuilds the database with VACUUM, in one transaction. Returns false if it was cancelled. */
-    boolean rebuild(BooleanSupplier unwanted) throws StorageException {
+    boolean rebuild(BooleanSupplier cancelled) throws StorageException {
         try {
             connection.setAutoCommit(true);
             // VACUUM's copy may not fit in memory, and the data directory may be the only writable one.
@@ -196,7 +196,7 @@ final class Writer implements WriteBatch.Visitor {
             String directory =
                     database.file().toAbsolutePath().resolveSibling("").toString();
             update("PRAGMA temp_store_directory = '" + directory.replace("'", "''") + "'");
-            boolean rebuilt = vacuumUnless(unwanted);
+            boolean rebuilt = vacuumUnless(cancelled);
             update("PRAGMA temp_store_directory = ''");
             update("PRAGMA temp_store = MEMORY");
             connection.setAutoCommit(false);
@@ -206,11 +206,11 @@ final class Writer implements WriteBatch.Visitor {
         }
     }
 
-    private boolean vacuumUnless(BooleanSupplier unwanted) throws SQLException {
+    private boolean vacuumUnless(BooleanSupplier cancelled) throws SQLException {
         ProgressHandler.setHandler(connection, INSTRUCTIONS_PER_CHECK, new ProgressHandler() {
             @Override
             protected int progress() {
-                return unwanted.getAsBoolean() ? 1 : 0;
+                return cancelled.getAsBoolean() ? 1 : 0;
             }
         });
         try {

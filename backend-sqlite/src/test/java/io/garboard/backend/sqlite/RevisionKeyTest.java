@@ -14,7 +14,7 @@ class RevisionKeyTest {
     private final SplittableRandom random = new SplittableRandom(seed);
 
     @Test
-    void whatIsPackedIsUnpackedAndKeepsItsOrder() {
+    void packingRoundTripsAndPreservesOrder() {
         for (int i = 0; i < 20_000; i++) {
             byte[] one = randomRevision();
             byte[] other = randomRevision();
@@ -41,7 +41,7 @@ class RevisionKeyTest {
     }
 
     @Test
-    void whatDoesNotFitIsNotPacked() {
+    void malformedOrOutOfRangeKeysAreNotPacked() {
         assertThat(RevisionKey.pack(new byte[0])).isEqualTo(RevisionKey.NONE);
         assertThat(RevisionKey.pack(new byte[17])).isEqualTo(RevisionKey.NONE);
         assertThat(RevisionKey.pack(revision(1L << 43, 0, false))).isEqualTo(RevisionKey.NONE);

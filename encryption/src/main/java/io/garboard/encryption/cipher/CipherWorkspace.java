@@ -27,7 +27,7 @@ final class CipherWorkspace {
     private static final String AES_GCM = "AES/GCM/NoPadding";
 
     /** The size of the derived-key cache. Salts differ by member and restart, so one range read meets several. */
-    private static final int KEYS = 16;
+    private static final int CACHED_KEYS = 16;
 
     /** The maximum size of an associated-data buffer that is kept for reuse. */
     private static final int AAD_KEPT_BYTES = 4096;
@@ -35,7 +35,7 @@ final class CipherWorkspace {
     private final Mac mac;
     private final @Nullable Provider provider;
     /** The cached derived keys, indexed by the low bits of the salt. */
-    private final @Nullable SaltedKey[] keys = new SaltedKey[KEYS];
+    private final @Nullable SaltedKey[] keys = new SaltedKey[CACHED_KEYS];
 
     private final byte[] info = new byte[LABEL.length + EncryptedValue.SALT_BYTES + 1];
     private byte[] aad = new byte[256];
@@ -101,17 +101,17 @@ final class CipherWorkspace {
     int transform(int mode, Seed seed, byte[] record, int recordOffset, Range key, Range source, Range target)
             throws AEADBadTagException {
         try {
-            SaltedKey by = keyOf(seed, record, recordOffset + EncryptedValue.SALT_OFFSET);
-            if (by == null) {
+            SaltedKey derived = keyOf(seed, record, recordOffset + EncryptedValue.SALT_OFFSET);
+            if (derived == null) {
                 return -1;
             }
-            by.cipher.init(
+            derived.cipher.init(
                     mode,
-                    by.key,
+                    derived.key,
                     new GCMParameterSpec(
                             TAG_BITS, record, recordOffset + EncryptedValue.NONCE_OFFSET, EncryptedValue.NONCE_BYTES));
-            updateAad(by.cipher, record, recordOffset, key);
-            return by.cipher.doFinal(source.bytes, source.offset, source.length, target.bytes, target.offset);
+            updateAad(derived.cipher, record, recordOffset, key);
+            return derived.cipher.doFinal(source.bytes, source.offset, source.length, target.bytes, target.offset);
         } catch (AEADBadTagException e) {
             throw e;
         } catch (GeneralSecurityException e) {
@@ -121,17 +121,17 @@ final class CipherWorkspace {
 
     /** Returns the key for the salt, deriving it unless it is cached. Returns null if the seed has been wiped. */
     private @Nullable SaltedKey keyOf(Seed seed, byte[] record, int saltOffset) throws GeneralSecurityException {
-        int place = record[saltOffset + EncryptedValue.SALT_BYTES - 1] & (KEYS - 1);
-        SaltedKey known = keys[place];
+        int slot = record[saltOffset + EncryptedValue.SALT_BYTES - 1] & (CACHED_KEYS - 1);
+        SaltedKey known = keys[slot];
         if (known == null) {
             known = new SaltedKey(newCipher());
-            keys[place] = known;
+            keys[slot] = known;
         }
         if (known.isFor(seed, record, saltOffset)) {
             return known;
         }
         known.drop();
-        if (!takeSeed(seed)) {
+        if (!initMac(seed)) {
             return null;
         }
         System.arraycopy(record, saltOffset, known.salt, 0, known.salt.length);
@@ -162,7 +162,7 @@ final class CipherWorkspace {
 
     /** Keys the Mac with the seed. Returns false if the seed has been wiped. */
     @SuppressWarnings("ReferenceEquality") // each Seed instance has its own wiped state
-    private boolean takeSeed(Seed seed) throws GeneralSecurityException {
+    private boolean initMac(Seed seed) throws GeneralSecurityException {
         if (seedInMac == seed && !seed.isWiped()) {
             return true;
         }

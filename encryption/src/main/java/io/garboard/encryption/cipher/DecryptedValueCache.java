@@ -42,8 +42,8 @@ public final class DecryptedValueCache {
     private final LongAdder misses = new LongAdder();
 
     /** @param stripes a power of two, or 0 to disable the cache */
-    DecryptedValueCache(int stripes, int segmentsOfStripe, int segmentBytes, IntFunction<ByteBuffer> source) {
-        this.stripes = Stream.generate(() -> new Stripe(segmentsOfStripe, segmentBytes, source))
+    DecryptedValueCache(int stripes, int segmentsOfStripe, int segmentBytes, IntFunction<ByteBuffer> allocator) {
+        this.stripes = Stream.generate(() -> new Stripe(segmentsOfStripe, segmentBytes, allocator))
                 .limit(stripes)
                 .toArray(Stripe[]::new);
     }
@@ -68,22 +68,22 @@ public final class DecryptedValueCache {
     /**
      * Copies the cached plaintext to {@code target}, and advances its position. Returns false on a miss.
      *
-     * @param guesses the caller's hints to the next entry in each stripe, which this method updates. Values tend to be
+     * @param hints the caller's hints to the next entry in each stripe, which this method updates. Values tend to be
      *     read in the order in which they were cached
      */
-    boolean copy(EncryptedValue value, ByteBuffer target, long[] guesses) {
+    boolean copy(EncryptedValue value, ByteBuffer target, long[] hints) {
         int number = stripe(value);
         Stripe stripe = stripes[number];
-        long place = stripe.copy(value, target, guesses[number]);
-        if (place == Stripe.NOWHERE) {
+        long address = stripe.copy(value, target, hints[number]);
+        if (address == Stripe.NO_ADDRESS) {
             return false;
         }
-        guesses[number] = stripe.behind(place, value);
+        hints[number] = stripe.addressAfter(address, value);
         return true;
     }
 
     /** Returns an empty array of lookup hints, one per stripe, for a new reader. */
-    long[] guesses() {
+    long[] hints() {
         return new long[stripes.length];
     }
 
@@ -135,7 +135,7 @@ public final class DecryptedValueCache {
      * <h2>Addresses</h2>
      * Each use of a segment gets the next generation number. An address has the generation in its high bits, and the
      * offset in the ring in its low bits. Addresses are thus never reused, and one is valid if its generation is at
-     * least {@link #oldest}. So neither reusing a segment nor erasing the stripe touches the table.
+     * least {@link #oldestGeneration}. So neither reusing a segment nor erasing the stripe touches the table.
      *
      * <h2>Threads</h2>
      * Thread-safe, with one writer at a time. An insert is skipped if the lock is taken, while {@link #erase} waits.
@@ -154,11 +154,11 @@ public final class DecryptedValueCache {
         /** The bytes of cache per hash table slot, chosen so that a bucket is rarely full of valid entries. */
         private static final int SLOT_BYTES = 256;
 
-        static final long NOWHERE = 0;
+        static final long NO_ADDRESS = 0;
         private static final byte[] ZEROS = new byte[8192];
 
         private final StampedLock lock = new StampedLock();
-        private final IntFunction<ByteBuffer> source;
+        private final IntFunction<ByteBuffer> allocator;
         private final int segmentBytes;
         private final int segmentBits;
         private final int ringBits;
@@ -167,7 +167,7 @@ public final class DecryptedValueCache {
         /** Indexed by segment. */
         private final int[] usedBytes;
 
-        private int segmentsTaken;
+        private int allocatedSegments;
 
         /** The maximum number of segments. It is lowered if direct memory runs out. */
         private int segmentsMax;
@@ -175,10 +175,10 @@ public final class DecryptedValueCache {
         /** The index of the segment that is being filled, or -1 if there is none. */
         private int current = -1;
 
-        private long filling;
+        private long generation;
 
         /** Entries written in earlier segment generations than this have been evicted or erased. */
-        private long oldest = 1;
+        private long oldestGeneration = 1;
 
         private volatile long[] table = {};
 
@@ -186,26 +186,26 @@ public final class DecryptedValueCache {
          * Creates an empty stripe.
          *
          * @param segmentBytes a power of two
-         * @param source allocates an off-heap buffer of the given size; may throw OutOfMemoryError
+         * @param allocator allocates an off-heap buffer of the given size; may throw OutOfMemoryError
          */
-        Stripe(int segmentsMax, int segmentBytes, IntFunction<ByteBuffer> source) {
+        Stripe(int segmentsMax, int segmentBytes, IntFunction<ByteBuffer> allocator) {
             this.segmentsMax = segmentsMax;
             this.segments = new AtomicReferenceArray<>(segmentsMax);
             this.usedBytes = new int[segmentsMax];
             this.segmentBytes = segmentBytes;
             this.segmentBits = Integer.numberOfTrailingZeros(segmentBytes);
             this.ringBits = Integer.SIZE - Integer.numberOfLeadingZeros(segmentsMax * segmentBytes - 1);
-            this.source = source;
+            this.allocator = allocator;
         }
 
         /** Copies the cached plaintext to {@code target}. Returns false on a miss. */
         boolean copy(EncryptedValue value, byte[] target, int targetOffset) {
             long stamp = lock.tryOptimisticRead();
-            long place = stamp == 0 ? NOWHERE : find(value);
-            if (place == NOWHERE) {
+            long address = stamp == 0 ? NO_ADDRESS : find(value);
+            if (address == NO_ADDRESS) {
                 return false;
             }
-            segment(place).get(offset(place) + value.plainAt(), target, targetOffset, value.plainLength());
+            segment(address).get(offset(address) + value.plainAt(), target, targetOffset, value.plainLength());
             if (lock.validate(stamp)) {
                 return true;
             }
@@ -216,74 +216,74 @@ public final class DecryptedValueCache {
         /**
          * Copies the cached plaintext to {@code target}, and advances its position.
          *
-         * @param guess the address to try first, or {@link #NOWHERE}
-         * @return the entry's address, or {@link #NOWHERE} on a miss
+         * @param hint the address to try first, or {@link #NO_ADDRESS}
+         * @return the entry's address, or {@link #NO_ADDRESS} on a miss
          */
-        long copy(EncryptedValue value, ByteBuffer target, long guess) {
+        long copy(EncryptedValue value, ByteBuffer target, long hint) {
             long stamp = lock.tryOptimisticRead();
-            long place = stamp == 0 ? NOWHERE : find(value, guess);
-            if (place == NOWHERE) {
-                return NOWHERE;
+            long address = stamp == 0 ? NO_ADDRESS : find(value, hint);
+            if (address == NO_ADDRESS) {
+                return NO_ADDRESS;
             }
             int to = target.position();
             int length = value.plainLength();
-            target.put(to, segment(place), offset(place) + value.plainAt(), length);
+            target.put(to, segment(address), offset(address) + value.plainAt(), length);
             if (lock.validate(stamp)) {
                 target.position(to + length);
-                return place;
+                return address;
             }
             zero(target, to, length);
-            return NOWHERE;
+            return NO_ADDRESS;
         }
 
-        /** Returns the address just after this value's entry, or {@link #NOWHERE} at the end of the segment. */
-        long behind(long place, EncryptedValue value) {
-            boolean inSegment = offset(place) + value.entryBytes() < segmentBytes;
-            return inSegment ? place + value.entryBytes() : NOWHERE;
+        /** Returns the address just after this value's entry, or {@link #NO_ADDRESS} at the end of the segment. */
+        long addressAfter(long address, EncryptedValue value) {
+            boolean inSegment = offset(address) + value.entryBytes() < segmentBytes;
+            return inSegment ? address + value.entryBytes() : NO_ADDRESS;
         }
 
-        /** Tries {@code guess} before the table. It must be the start of an entry, or of a segment's free space. */
-        private long find(EncryptedValue value, long guess) {
-            return guess != NOWHERE && isGood(guess) && isAt(value, guess) ? guess : find(value);
+        /** Tries {@code hint} before the table. It must be the start of an entry, or of a segment's free space. */
+        private long find(EncryptedValue value, long hint) {
+            return hint != NO_ADDRESS && isValid(hint) && isAt(value, hint) ? hint : find(value);
         }
 
         /** Returns the entry's address. During a concurrent write it may be wrong, but is still safe to read. */
         private long find(EncryptedValue value) {
             long[] slots = table;
             if (slots.length == 0) {
-                return NOWHERE;
+                return NO_ADDRESS;
             }
             long nonce = value.nonce();
             int first = firstSlot(slots, nonce);
             for (int slot = first; slot < first + WAYS * SLOT_LONGS; slot += SLOT_LONGS) {
-                long place = slots[slot + 1];
-                if (slots[slot] == nonce && isGood(place) && isAt(value, place)) {
-                    return place;
+                long address = slots[slot + 1];
+                if (slots[slot] == nonce && isValid(address) && isAt(value, address)) {
+                    return address;
                 }
             }
-            return NOWHERE;
+            return NO_ADDRESS;
         }
 
         private static int firstSlot(long[] slots, long nonce) {
             return (int) nonce & (slots.length - WAYS * SLOT_LONGS);
         }
 
-        private boolean isGood(long place) {
-            return place >>> ringBits >= oldest;
+        private boolean isValid(long address) {
+            return address >>> ringBits >= oldestGeneration;
         }
 
-        private boolean isAt(EncryptedValue value, long place) {
-            int offset = offset(place);
-            ByteBuffer memory = segment(place);
+        private boolean isAt(EncryptedValue value, long address) {
+            int offset = offset(address);
+            ByteBuffer memory = segment(address);
             return memory != null && value.entryBytes() <= segmentBytes - offset && value.isEntryAt(memory, offset);
         }
 
-        private ByteBuffer segment(long place) {
-            return segments.get(((int) place & (1 << ringBits) - 1) >>> segmentBits);
+        private ByteBuffer segment(long address) {
+            return segments.get(((int) address & (1 << ringBits) - 1) >>> segmentBits);
         }
 
-        private int offset(long place) {
-            return (int) place & (segmentBytes - 1);
+        private int offset(long address) {
+            return (int) address & (segmentBytes - 1);
         }
 
         /** Caches a plaintext, unless it is too large, the lock is taken, or its seed has been wiped meanwhile. */
@@ -297,18 +297,18 @@ public final class DecryptedValueCache {
             }
             try {
                 // Seed.wipe() sets its flag before erase() takes this lock, so no entry added here survives a wipe.
-                if (seed.onWipe(eraser) && find(value) == NOWHERE && makeRoom((int) value.entryBytes())) {
+                if (seed.onWipe(eraser) && find(value) == NO_ADDRESS && makeRoom((int) value.entryBytes())) {
                     int at = usedBytes[current];
                     usedBytes[current] += (int) value.entryBytes();
                     value.writeEntry(segments.get(current), at, plain, plainOffset);
-                    note(value.nonce(), filling << ringBits | (long) current << segmentBits | at);
+                    addToTable(value.nonce(), generation << ringBits | (long) current << segmentBits | at);
                 }
             } finally {
                 lock.unlockWrite(stamp);
             }
         }
 
-        private void note(long nonce, long place) {
+        private void addToTable(long nonce, long address) {
             long[] slots = table;
             if (slots.length == 0) {
                 long wanted = (long) segmentsMax * segmentBytes / SLOT_BYTES;
@@ -323,33 +323,33 @@ public final class DecryptedValueCache {
                 }
             }
             slots[oldestSlot] = nonce;
-            slots[oldestSlot + 1] = place;
+            slots[oldestSlot + 1] = address;
         }
 
         private boolean makeRoom(int sizeBytes) {
             if (current >= 0 && usedBytes[current] + sizeBytes <= segmentBytes) {
                 return true;
             }
-            if (current + 1 == segmentsTaken && segmentsTaken < segmentsMax) {
-                takeMemory();
+            if (current + 1 == allocatedSegments && allocatedSegments < segmentsMax) {
+                allocateSegment();
             }
             if (segmentsMax == 0) {
                 return false;
             }
             current = current + 1 < segmentsMax ? current + 1 : 0;
-            filling++;
-            oldest = Math.max(oldest, filling - segmentsMax + 1);
+            generation++;
+            oldestGeneration = Math.max(oldestGeneration, generation - segmentsMax + 1);
             zero(current);
             return true;
         }
 
-        private void takeMemory() {
+        private void allocateSegment() {
             try {
-                segments.set(segmentsTaken, source.apply(segmentBytes).order(ByteOrder.nativeOrder()));
-                segmentsTaken++;
+                segments.set(allocatedSegments, allocator.apply(segmentBytes).order(ByteOrder.nativeOrder()));
+                allocatedSegments++;
             } catch (OutOfMemoryError e) {
                 // Stop growing: every further failed allocation would trigger a full garbage collection.
-                segmentsMax = segmentsTaken;
+                segmentsMax = allocatedSegments;
             }
         }
 
@@ -368,11 +368,11 @@ public final class DecryptedValueCache {
         void erase() {
             long stamp = lock.writeLock();
             try {
-                for (int index = 0; index < segmentsTaken; index++) {
+                for (int index = 0; index < allocatedSegments; index++) {
                     zero(index);
                 }
                 current = -1;
-                oldest = filling + 1;
+                oldestGeneration = generation + 1;
             } finally {
                 lock.unlockWrite(stamp);
             }
@@ -395,7 +395,7 @@ public final class DecryptedValueCache {
         List<ByteBuffer> memory() {
             long stamp = lock.readLock();
             try {
-                return IntStream.range(0, segmentsTaken)
+                return IntStream.range(0, allocatedSegments)
                         .mapToObj(index -> segments.get(index).asReadOnlyBuffer())
                         .toList();
             } finally {

@@ -93,7 +93,7 @@ final class EncryptedValue {
     }
 
     /** Returns whether the header at {@code offset} equals {@code start} in all bytes before the salt. */
-    static boolean beginsAs(byte[] start, byte[] bytes, int offset) {
+    static boolean hasHeaderPrefix(byte[] start, byte[] bytes, int offset) {
         return (long) LONG.get(start, 0) == (long) LONG.get(bytes, offset)
                 && (long) LONG.get(start, 8) == (long) LONG.get(bytes, offset + 8)
                 && (long) LONG.get(start, 16) == (long) LONG.get(bytes, offset + 16)
@@ -102,7 +102,7 @@ final class EncryptedValue {
     }
 
     /** Writes the header fields that precede the salt. */
-    static void writeStart(byte[] bytes, int offset, Keyring.Id id, Keyring.Epoch epoch) {
+    static void writeHeaderPrefix(byte[] bytes, int offset, Keyring.Id id, Keyring.Epoch epoch) {
         INT.set(bytes, offset, MAGIC);
         bytes[offset + VERSION_OFFSET] = VERSION;
         bytes[offset + ALGORITHM_OFFSET] = (byte) epoch.algorithm().number();
@@ -136,7 +136,8 @@ final class EncryptedValue {
                     FOREIGN_KEYRING,
                     number,
                     "the value was encrypted with epoch " + Integer.toUnsignedString(number) + " of keyring "
-                            + Keyring.Id.read(bytes, offset + KEYRING_OFFSET) + ", another cluster's; this cluster's keyring is "
+                            + Keyring.Id.read(bytes, offset + KEYRING_OFFSET)
+                            + ", another cluster's; this cluster's keyring is "
                             + keyring.id());
         }
         Keyring.Epoch epoch = keyring.epoch(number)

@@ -99,10 +99,10 @@ public final class ValueCipher {
      * Returns the prefix shared by exactly those ciphertexts that use {@code epoch} of {@code keyring}, so that callers
      * can recognize them without knowing the format.
      */
-    public static byte[] start(Keyring.Id keyring, Keyring.Epoch epoch) {
-        byte[] start = new byte[EncryptedValue.SALT_OFFSET];
-        EncryptedValue.writeStart(start, 0, keyring, epoch);
-        return start;
+    public static byte[] headerPrefix(Keyring.Id keyring, Keyring.Epoch epoch) {
+        byte[] headerPrefix = new byte[EncryptedValue.SALT_OFFSET];
+        EncryptedValue.writeHeaderPrefix(headerPrefix, 0, keyring, epoch);
+        return headerPrefix;
     }
 
     /**
@@ -114,7 +114,7 @@ public final class ValueCipher {
         byte[] target = new byte[Math.addExact(value.length, OVERHEAD_BYTES)];
         Keyring.Epoch epoch = keyring.keyring().active();
         Seed seed = seedOf(keyring, epoch);
-        EncryptedValue.writeStart(target, 0, keyring.keyring().id(), epoch);
+        EncryptedValue.writeHeaderPrefix(target, 0, keyring.keyring().id(), epoch);
         salt.write(target, EncryptedValue.SALT_OFFSET);
         byte[] nonce = new byte[EncryptedValue.NONCE_BYTES];
         random.nextBytes(nonce);
@@ -129,7 +129,7 @@ public final class ValueCipher {
                     new Range(key, 0, key.length),
                     new Range(value, 0, value.length),
                     new Range(target, EncryptedValue.CIPHERTEXT_OFFSET, 0));
-            checkSeedWasThere(written, epoch);
+            checkSeedNotWiped(written, epoch);
             return target;
         } catch (AEADBadTagException e) {
             throw new IllegalStateException("encryption does not check a tag", e);
@@ -181,7 +181,7 @@ public final class ValueCipher {
     }
 
     /** Throws if {@link CipherWorkspace#transform} returned -1, which means that the seed was wiped. */
-    private static void checkSeedWasThere(int written, Keyring.Epoch epoch) throws ValueCipherException {
+    private static void checkSeedNotWiped(int written, Keyring.Epoch epoch) throws ValueCipherException {
         if (written < 0) {
             throw new ValueCipherException(KEY_UNAVAILABLE, epoch, "needs a key that has just been wiped from memory");
         }
@@ -198,7 +198,7 @@ public final class ValueCipher {
 
         private final CipherWorkspace workspace;
         private final DecryptedValueCache cache;
-        private final long[] guesses;
+        private final long[] hints;
         private final EncryptedValue value = new EncryptedValue();
         private @Nullable EpochKey last;
         private byte[] plain = {};
@@ -208,7 +208,7 @@ public final class ValueCipher {
         private Decryptor(CipherWorkspace workspace, DecryptedValueCache cache) {
             this.workspace = workspace;
             this.cache = cache;
-            this.guesses = cache.guesses();
+            this.hints = cache.hints();
         }
 
         /**
@@ -229,14 +229,14 @@ public final class ValueCipher {
                 byte[] target,
                 int targetOffset)
                 throws ValueCipherException {
-            EpochKey by = keyOf(keyring, encrypted, encryptedOffset, encryptedLength);
+            EpochKey epochKey = keyOf(keyring, encrypted, encryptedOffset, encryptedLength);
             Objects.checkFromIndexSize(targetOffset, encryptedLength - OVERHEAD_BYTES, target.length);
             value.set(key, keyOffset, keyLength, encrypted, encryptedOffset, encryptedLength);
-            if (mayBeCached(by.seed) && cache.copy(value, target, targetOffset)) {
+            if (mayBeCached(epochKey.seed) && cache.copy(value, target, targetOffset)) {
                 hits++;
                 return value.plainLength();
             }
-            return decrypt(by, target, targetOffset);
+            return decrypt(epochKey, target, targetOffset);
         }
 
         /**
@@ -257,11 +257,11 @@ public final class ValueCipher {
             if (copyCached(keyring, key, keyOffset, keyLength, encrypted, encryptedOffset, encryptedLength, target)) {
                 return;
             }
-            EpochKey by = keyOf(keyring, encrypted, encryptedOffset, encryptedLength);
+            EpochKey epochKey = keyOf(keyring, encrypted, encryptedOffset, encryptedLength);
             if (plain.length < value.plainLength()) {
                 plain = new byte[Math.max(PLAIN_BYTES_MIN, value.plainLength())];
             }
-            target.put(plain, 0, decrypt(by, plain, 0));
+            target.put(plain, 0, decrypt(epochKey, plain, 0));
         }
 
         /**
@@ -282,9 +282,9 @@ public final class ValueCipher {
                 int encryptedLength,
                 ByteBuffer target)
                 throws ValueCipherException {
-            EpochKey by = keyOf(keyring, encrypted, encryptedOffset, encryptedLength);
+            EpochKey epochKey = keyOf(keyring, encrypted, encryptedOffset, encryptedLength);
             value.set(key, keyOffset, keyLength, encrypted, encryptedOffset, encryptedLength);
-            boolean found = mayBeCached(by.seed) && cache.copy(value, target, guesses);
+            boolean found = mayBeCached(epochKey.seed) && cache.copy(value, target, hints);
             if (found) {
                 hits++;
             }
@@ -299,7 +299,7 @@ public final class ValueCipher {
             if (before != null
                     && before.keyring == keyring
                     && length >= OVERHEAD_BYTES
-                    && EncryptedValue.beginsAs(before.start, encrypted, offset)) {
+                    && EncryptedValue.hasHeaderPrefix(before.headerPrefix, encrypted, offset)) {
                 return before;
             }
             Keyring.Epoch epoch = EncryptedValue.epochIn(keyring.keyring(), encrypted, offset, length);
@@ -317,26 +317,26 @@ public final class ValueCipher {
         }
 
         /** Decrypts the current value with AES-GCM, and adds the plaintext to the cache. */
-        private int decrypt(EpochKey by, byte[] target, int targetOffset) throws ValueCipherException {
+        private int decrypt(EpochKey epochKey, byte[] target, int targetOffset) throws ValueCipherException {
             try {
                 int written = workspace.transform(
                         Cipher.DECRYPT_MODE,
-                        by.seed,
+                        epochKey.seed,
                         value.bytes(),
                         value.offset(),
                         value.key(),
                         value.ciphertext(),
                         new Range(target, targetOffset, 0));
-                checkSeedWasThere(written, by.epoch);
+                checkSeedNotWiped(written, epochKey.epoch);
                 if (!cache.isOff()) {
                     misses++;
-                    cache.put(value, by.seed, target, targetOffset);
+                    cache.put(value, epochKey.seed, target, targetOffset);
                 }
                 return written;
             } catch (AEADBadTagException e) {
                 throw new ValueCipherException(
                         NOT_AUTHENTIC,
-                        by.epoch,
+                        epochKey.epoch,
                         "failed authentication: it was modified, or moved here from another key");
             }
         }
@@ -352,18 +352,18 @@ public final class ValueCipher {
             }
         }
 
-        /** The epoch and seed that decrypt the values whose header begins with {@link #start}. */
+        /** The epoch and seed that decrypt the values whose header begins with {@link #headerPrefix}. */
         private static final class EpochKey {
             final UnwrappedKeyring keyring;
             final Keyring.Epoch epoch;
             final Seed seed;
-            final byte[] start;
+            final byte[] headerPrefix;
 
-            EpochKey(UnwrappedKeyring keyring, Keyring.Epoch epoch, Seed seed, byte[] start) {
+            EpochKey(UnwrappedKeyring keyring, Keyring.Epoch epoch, Seed seed, byte[] headerPrefix) {
                 this.keyring = keyring;
                 this.epoch = epoch;
                 this.seed = seed;
-                this.start = start;
+                this.headerPrefix = headerPrefix;
             }
         }
     }

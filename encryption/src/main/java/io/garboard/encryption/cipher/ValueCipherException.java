@@ -45,13 +45,13 @@ public final class ValueCipherException extends Exception {
         this.epoch = epoch;
     }
 
-    /** Creates an exception whose message is "the value of epoch N (...)", followed by {@code what}. */
-    ValueCipherException(Kind kind, Keyring.Epoch epoch, String what) {
+    /** Creates an exception whose message is "the value of epoch N (...)", followed by {@code problem}. */
+    ValueCipherException(Kind kind, Keyring.Epoch epoch, String problem) {
         this(
                 kind,
                 epoch.number(),
                 "the value of epoch " + epoch.number() + " (key service '" + epoch.provider() + "', key "
-                        + epoch.keyId() + ") " + what);
+                        + epoch.keyId() + ") " + problem);
     }
 
     public Kind kind() {

@@ -134,13 +134,15 @@ public final class KeyringEditor {
     /**
      * Returns a copy of the keyring with every unretired data key rewrapped by the key service's current KEK.
      *
-     * @throws KeyServiceException WRONG_KEY if another provider wrapped a data key (see {@link #wrapAgain}), or any
+     * @throws KeyServiceException WRONG_KEY if another provider wrapped a data key (see {@link #rewrapFromMemory}), or any
      *     failure of the key service
      */
     public Keyring rewrap(Keyring keyring) throws KeyServiceException {
         Map<Integer, WrappedKey> seeds = new HashMap<>();
         for (Keyring.Epoch epoch : keyring.inUse()) {
-            seeds.put(epoch.number(), service.rewrap(wrappedHere(epoch), context(keyring.id(), epoch.number())));
+            seeds.put(
+                    epoch.number(),
+                    service.rewrap(wrappedByCurrentProvider(epoch), context(keyring.id(), epoch.number())));
         }
         return keyring.rewrapped(provider, seeds);
     }
@@ -151,7 +153,7 @@ public final class KeyringEditor {
      *
      * @throws KeyServiceException UNAVAILABLE if a data key is not in memory, or any failure of the key service
      */
-    public Keyring wrapAgain(UnwrappedKeyring unwrapped) throws KeyServiceException {
+    public Keyring rewrapFromMemory(UnwrappedKeyring unwrapped) throws KeyServiceException {
         Keyring keyring = unwrapped.keyring();
         Map<Integer, WrappedKey> seeds = new HashMap<>();
         for (Keyring.Epoch epoch : keyring.inUse()) {
@@ -211,7 +213,7 @@ public final class KeyringEditor {
         return wrapped;
     }
 
-    private WrappedKey wrappedHere(Keyring.Epoch epoch) throws KeyServiceException {
+    private WrappedKey wrappedByCurrentProvider(Keyring.Epoch epoch) throws KeyServiceException {
         WrappedKey wrapped = wrapped(epoch);
         if (!epoch.provider().equals(provider)) {
             throw new KeyServiceException(

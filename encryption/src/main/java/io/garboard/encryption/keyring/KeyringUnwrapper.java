@@ -42,7 +42,7 @@ public final class KeyringUnwrapper implements UnwrappedKeyring.Source, AutoClos
     private volatile @Nullable UnwrappedKeyring latest;
 
     private volatile boolean expired;
-    private volatile boolean opened;
+    private volatile boolean everUnwrapped;
     private volatile @Nullable WrappedKey probe;
 
     /** Written only by {@link #step}, as are {@link #nextPollMillis} and {@link #failures}. */
@@ -77,25 +77,25 @@ public final class KeyringUnwrapper implements UnwrappedKeyring.Source, AutoClos
         }
     }
 
-    private static final String NOT_YET = "the key service has not been contacted yet";
+    private static final String NOT_CONTACTED = "the key service has not been contacted yet";
 
-    /** The key service's last known state. {@code answeredMillis} is when a health check last succeeded. */
+    /** The key service's last known state. {@code lastSuccessMillis} is when a health check last succeeded. */
     private record ServiceHealth(
-            boolean everAnswered,
-            long answeredMillis,
+            boolean everSucceeded,
+            long lastSuccessMillis,
             String currentKeyId,
             @Nullable KeyServiceException failure) {}
 
     /**
      * The key service's last known state, for metrics, {@code /readyz} and {@code keyring status}.
      *
-     * @param millisSinceAnswer the time since the last successful health check; empty if there was none
+     * @param millisSinceSuccess the time since the last successful health check; empty if there was none
      * @param currentKeyId the key that the service wraps with now; empty if it is not known yet
      * @param failure the kind and message of the service's current failure; empty if there is none
      * @param rewrapNeeded whether any data key is wrapped by a key or provider other than the current one
      */
     public record ServiceStatus(
-            OptionalLong millisSinceAnswer, String currentKeyId, String failure, boolean rewrapNeeded) {}
+            OptionalLong millisSinceSuccess, String currentKeyId, String failure, boolean rewrapNeeded) {}
 
     /**
      * Creates an unwrapper that has no keyring until {@link #accept} is called.
@@ -157,7 +157,7 @@ public final class KeyringUnwrapper implements UnwrappedKeyring.Source, AutoClos
         return health.failure() == null
                 && (now == null
                         || now.failure(now.keyring().activeEpoch())
-                                .filter(failure -> NOT_YET.equals(failure.getMessage()))
+                                .filter(failure -> NOT_CONTACTED.equals(failure.getMessage()))
                                 .isPresent());
     }
 
@@ -167,8 +167,8 @@ public final class KeyringUnwrapper implements UnwrappedKeyring.Source, AutoClos
     }
 
     /** Returns whether there is a keyring, but this process has never unwrapped an active data key. */
-    public boolean hasNeverOpened() {
-        return !opened && latest != null;
+    public boolean hasNeverUnwrapped() {
+        return !everUnwrapped && latest != null;
     }
 
     /** Returns whether the key service is failing, unless it has reported WRONG_KEY for the active data key. */
@@ -191,12 +191,12 @@ public final class KeyringUnwrapper implements UnwrappedKeyring.Source, AutoClos
         UnwrappedKeyring now = latest;
         KeyServiceException failure = known.failure();
         return new ServiceStatus(
-                known.everAnswered()
-                        ? OptionalLong.of(Math.max(0, clock.getAsLong() - known.answeredMillis()))
+                known.everSucceeded()
+                        ? OptionalLong.of(Math.max(0, clock.getAsLong() - known.lastSuccessMillis()))
                         : OptionalLong.empty(),
                 known.currentKeyId(),
                 failure == null ? "" : describe(failure),
-                now != null && known.everAnswered() && rewrapNeeded(now.keyring(), known.currentKeyId()));
+                now != null && known.everSucceeded() && rewrapNeeded(now.keyring(), known.currentKeyId()));
     }
 
     private boolean rewrapNeeded(Keyring keyring, String currentKeyId) {
@@ -216,7 +216,7 @@ public final class KeyringUnwrapper implements UnwrappedKeyring.Source, AutoClos
                 return;
             }
             UnwrappedKeyring known = before == null ? UnwrappedKeyring.stillWrapped(keyring) : before;
-            replace(UnwrappedKeyring.unwrap(keyring, known, (ring, epoch) -> notYet(known, ring, epoch)));
+            replace(UnwrappedKeyring.unwrap(keyring, known, (ring, epoch) -> throwLastFailure(known, ring, epoch)));
         }
         poller.wake();
     }
@@ -225,11 +225,11 @@ public final class KeyringUnwrapper implements UnwrappedKeyring.Source, AutoClos
         return keyring.id().equals(present.id()) && keyring.generation() <= present.generation();
     }
 
-    private static UnwrappedKeyring.Seed notYet(UnwrappedKeyring known, Keyring ring, Keyring.Epoch epoch)
+    private static UnwrappedKeyring.Seed throwLastFailure(UnwrappedKeyring known, Keyring ring, Keyring.Epoch epoch)
             throws KeyServiceException {
         Optional<KeyServiceException> failure =
                 known.keyring().id().equals(ring.id()) ? known.failure(epoch.number()) : Optional.empty();
-        throw failure.orElseGet(() -> new KeyServiceException(UNAVAILABLE, NOT_YET));
+        throw failure.orElseGet(() -> new KeyServiceException(UNAVAILABLE, NOT_CONTACTED));
     }
 
     /** Drops the keyring, and wipes its unwrapped keys. */
@@ -249,7 +249,7 @@ public final class KeyringUnwrapper implements UnwrappedKeyring.Source, AutoClos
         UnwrappedKeyring before = latest;
         latest = next;
         if (next.unwrappedEpochs().contains(next.keyring().activeEpoch())) {
-            opened = true;
+            everUnwrapped = true;
         }
         if (before != null) {
             before.wipeAllBut(next);
@@ -315,7 +315,7 @@ public final class KeyringUnwrapper implements UnwrappedKeyring.Source, AutoClos
         failures++;
         nextPollMillis = nowMillis + Math.min(pause, settings.retryMaxMillis());
         ServiceHealth before = health;
-        health = new ServiceHealth(before.everAnswered, before.answeredMillis, before.currentKeyId, failure);
+        health = new ServiceHealth(before.everSucceeded, before.lastSuccessMillis, before.currentKeyId, failure);
     }
 
     /** Calls the key service, and turns an unchecked exception into INVALID_ANSWER, so that the poller survives. */
@@ -341,7 +341,7 @@ public final class KeyringUnwrapper implements UnwrappedKeyring.Source, AutoClos
             // An immediate retry cannot fix WRONG_KEY, so retry only after the next health check.
             boolean wrongKey = before.isPresent() && before.get().kind() == WRONG_KEY;
             if (down[0] || (wrongKey && !polled)) {
-                return notYet(present, ring, epoch);
+                return throwLastFailure(present, ring, epoch);
             }
             return unwrap(ring, epoch, down);
         });
@@ -352,8 +352,8 @@ public final class KeyringUnwrapper implements UnwrappedKeyring.Source, AutoClos
             } else if (newer == present) {
                 replace(tried);
             } else {
-                UnwrappedKeyring merged =
-                        UnwrappedKeyring.unwrap(newer.keyring(), tried, (ring, epoch) -> notYet(newer, ring, epoch));
+                UnwrappedKeyring merged = UnwrappedKeyring.unwrap(
+                        newer.keyring(), tried, (ring, epoch) -> throwLastFailure(newer, ring, epoch));
                 replace(merged);
                 tried.wipeAllBut(merged);
             }
@@ -378,15 +378,15 @@ public final class KeyringUnwrapper implements UnwrappedKeyring.Source, AutoClos
         if (over && present != null) {
             present.wipe();
         }
-        expired = over && health.everAnswered();
+        expired = over && health.everSucceeded();
     }
 
     private long expiryMillis() {
         ServiceHealth known = health;
-        if (!known.everAnswered() || settings.keepMillis() == Settings.FOREVER) {
+        if (!known.everSucceeded() || settings.keepMillis() == Settings.FOREVER) {
             return Long.MAX_VALUE;
         }
-        return known.answeredMillis() + settings.keepMillis();
+        return known.lastSuccessMillis() + settings.keepMillis();
     }
 
     /** Stops the poller, which interrupts a call in progress, and wipes the unwrapped keys. */

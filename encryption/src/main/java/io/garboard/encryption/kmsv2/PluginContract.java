@@ -29,11 +29,11 @@ record PluginContract(String name) {
     StatusResponse checked(StatusResponse status) throws KeyServiceException {
         if (!VERSIONS.contains(status.getVersion())) {
             throw invalid(
-                    "says that its API version is '" + shown(status.getVersion()) + "' (expected: v2 or v2beta1)");
+                    "says that its API version is '" + sanitize(status.getVersion()) + "' (expected: v2 or v2beta1)");
         }
         if (!status.getHealthz().equals("ok")) {
             throw new KeyServiceException(
-                    UNAVAILABLE, name + " says that it is not healthy: '" + shown(status.getHealthz()) + "'");
+                    UNAVAILABLE, name + " says that it is not healthy: '" + sanitize(status.getHealthz()) + "'");
         }
         checkKeyId(status.getKeyId());
         return status;
@@ -42,8 +42,7 @@ record PluginContract(String name) {
     EncryptResponse checked(EncryptResponse response) throws KeyServiceException {
         int size = response.getCiphertext().size();
         if (size == 0 || size > CIPHERTEXT_BYTES_MAX) {
-            throw invalid(
-                    "returned a ciphertext of " + size + " bytes (expected: 1 to " + CIPHERTEXT_BYTES_MAX + ")");
+            throw invalid("returned a ciphertext of " + size + " bytes (expected: 1 to " + CIPHERTEXT_BYTES_MAX + ")");
         }
         checkKeyId(response.getKeyId());
         int annotationsBytes = 0;
@@ -97,8 +96,8 @@ record PluginContract(String name) {
     String describe(StatusRuntimeException failure) {
         Status status = failure.getStatus();
         Throwable cause = status.getCause();
-        return status.getCode() + " " + shown(String.valueOf(status.getDescription()))
-                + (cause == null ? "" : " (" + shown(String.valueOf(cause.getMessage())) + ")");
+        return status.getCode() + " " + sanitize(String.valueOf(status.getDescription()))
+                + (cause == null ? "" : " (" + sanitize(String.valueOf(cause.getMessage())) + ")");
     }
 
     private static String advice(StatusRuntimeException failure) {
@@ -108,7 +107,7 @@ record PluginContract(String name) {
     }
 
     /** Makes a plugin's text safe to log: one line of bounded length. */
-    private static String shown(String text) {
+    private static String sanitize(String text) {
         String line = text.replaceAll("\\p{Cntrl}+", " ");
         return line.length() > SHOWN_CHARS_MAX ? line.substring(0, SHOWN_CHARS_MAX) + "…" : line;
     }

@@ -4,10 +4,10 @@ import com.google.protobuf.ByteString;
 import io.garboard.core.command.EncryptionState;
 import io.garboard.core.encryption.rules.KeyPrefixes;
 import io.garboard.core.row.BoundedPage;
-import io.garboard.core.service.Answers;
 import io.garboard.core.service.KubernetesValue;
 import io.garboard.core.service.KvService;
 import io.garboard.core.service.RequestContext;
+import io.garboard.core.service.Responses;
 import io.garboard.core.task.HeapShare;
 import io.garboard.core.task.MemberThreads;
 import io.garboard.core.task.Poller;
@@ -215,7 +215,7 @@ public final class ClearSecrets implements AutoCloseable {
             }
             BoundedPage rows = new BoundedPage(PAGE_BYTES);
             page = rows.addTo(
-                    Answers.await(callback -> stored.range(RequestContext.INTERNAL, range.build(), rows, callback)));
+                    Responses.await(callback -> stored.range(RequestContext.INTERNAL, range.build(), rows, callback)));
             for (ByteString encoded : page.getKvsList()) {
                 KeyValue row = KeyValue.parseFrom(encoded);
                 if (test.test(row)) {

@@ -1,8 +1,8 @@
 package io.garboard.encryption.member;
 
 import io.garboard.core.error.EtcdError;
-import io.garboard.core.row.AnswerBuffer;
 import io.garboard.core.row.KeyValueRow;
+import io.garboard.core.row.ResponseBuffer;
 import io.garboard.core.service.ResponseCallback;
 import io.garboard.core.task.Supervisor;
 import io.garboard.encryption.cipher.ValueCipher;
@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Processing stops at the first row that cannot be decrypted. {@link #finish} then returns the reason, and no row
  * may be sent. Not thread-safe: one thread must make all calls from the first row to {@link #finish} or {@link #clear}.
  */
-final class DecryptingBuffer implements AnswerBuffer {
+final class DecryptingBuffer implements ResponseBuffer {
 
     private static final int SIZE_BYTES_MIN = 2048;
 
@@ -35,28 +35,28 @@ final class DecryptingBuffer implements AnswerBuffer {
     /** A row is copied whole if copying only its start and end would save fewer bytes than this. */
     private static final int GAP_BYTES_MIN = 256;
 
-    private final AnswerBuffer target;
+    private final ResponseBuffer target;
     private final EncryptionRules rules;
     private final KeyValueRow row = new KeyValueRow();
     private ByteBuffer stored = ByteBuffer.allocate(0);
 
     /** Whether {@link #stored} holds an unprocessed row, from index 0 to its position. */
-    private boolean waiting;
+    private boolean hasPendingRow;
 
     private @Nullable Decryptor decryptor;
     private int decrypted;
     private @Nullable UnusableValueException failure;
-    private @Nullable RuntimeException broken;
+    private @Nullable RuntimeException unexpectedFailure;
 
-    DecryptingBuffer(AnswerBuffer target, EncryptionRules rules) {
+    DecryptingBuffer(ResponseBuffer target, EncryptionRules rules) {
         this.target = target;
         this.rules = rules;
     }
 
     @Override
     public ByteBuffer room(int sizeBytes) {
-        takeStored();
-        waiting = true;
+        processPendingRow();
+        hasPendingRow = true;
         makeSpace(sizeBytes);
         return stored.clear();
     }
@@ -73,23 +73,23 @@ final class DecryptingBuffer implements AnswerBuffer {
 
     @Override
     public void take(ByteBuffer memory, int offset, int sizeBytes) {
-        takeStored();
-        if (isOver()) {
+        processPendingRow();
+        if (hasFailed()) {
             return;
         }
         try {
-            if (!passByEnds(memory, offset, sizeBytes)) {
-                AnswerBuffer.super.take(memory, offset, sizeBytes);
+            if (!tryDecryptFromEnds(memory, offset, sizeBytes)) {
+                ResponseBuffer.super.take(memory, offset, sizeBytes);
             }
         } catch (UnusableValueException e) {
             failure = e;
         } catch (RuntimeException e) {
             // Rethrown by finish(), because the failure is not that of the backend, which is calling this method.
-            broken = e;
+            unexpectedFailure = e;
         }
     }
 
-    private boolean passByEnds(ByteBuffer memory, int offset, int sizeBytes) throws UnusableValueException {
+    private boolean tryDecryptFromEnds(ByteBuffer memory, int offset, int sizeBytes) throws UnusableValueException {
         int gapBytes = sizeBytes - START_BYTES - END_BYTES;
         UnwrappedKeyring keyring = gapBytes < GAP_BYTES_MIN ? null : readEnds(memory, offset, sizeBytes);
         if (keyring == null) {
@@ -120,30 +120,30 @@ final class DecryptingBuffer implements AnswerBuffer {
         return enough ? rules.keyringIfEncrypted(row) : null;
     }
 
-    private boolean isOver() {
-        return failure != null || broken != null;
+    private boolean hasFailed() {
+        return failure != null || unexpectedFailure != null;
     }
 
     /** Processes the row, if any, that was written into the buffer that {@link #room} last returned. */
-    private void takeStored() {
-        if (!waiting) {
+    private void processPendingRow() {
+        if (!hasPendingRow) {
             return;
         }
-        waiting = false;
-        if (isOver()) {
+        hasPendingRow = false;
+        if (hasFailed()) {
             return;
         }
         try {
             row.read(stored.array(), 0, stored.position());
-            pass();
+            writeRow();
         } catch (UnusableValueException e) {
             failure = e;
         } catch (RuntimeException e) {
-            broken = e;
+            unexpectedFailure = e;
         }
     }
 
-    private void pass() throws UnusableValueException {
+    private void writeRow() throws UnusableValueException {
         UnwrappedKeyring keyring = rules.keyringOf(row);
         if (keyring == null) {
             int size = row.end - row.start;
@@ -184,19 +184,19 @@ final class DecryptingBuffer implements AnswerBuffer {
      */
     @Nullable
     UnusableValueException finish() {
-        takeStored();
+        processPendingRow();
         close();
-        if (broken != null) {
-            throw broken;
+        if (unexpectedFailure != null) {
+            throw unexpectedFailure;
         }
         return failure;
     }
 
     @Override
     public void clear() {
-        waiting = false;
+        hasPendingRow = false;
         failure = null;
-        broken = null;
+        unexpectedFailure = null;
         close();
         target.clear();
     }
@@ -214,7 +214,7 @@ final class DecryptingBuffer implements AnswerBuffer {
      * Returns the callback for the range request that fills this buffer. The callback runs {@code readAgain} if the
      * encryption rules changed during the read, or if the keys are still being unwrapped.
      */
-    ResponseCallback<RangeResponse> answerOf(
+    ResponseCallback<RangeResponse> callbackFor(
             EncryptedCall<RangeRequest, RangeResponse> call, EncryptionRules.Source source, Runnable readAgain) {
         return new ResponseCallback<>() {
             @Override

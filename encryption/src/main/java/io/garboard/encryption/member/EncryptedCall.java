@@ -21,7 +21,7 @@ import io.garboard.encryption.member.EncryptionRules.UnusableValueException;
 abstract class EncryptedCall<Q, T> implements ResponseCallback<T> {
 
     /** Responses with more rows than this come from a read thread, and are decrypted there. */
-    static final int LONG_FROM = 32;
+    static final int SHORT_ROWS_MAX = 32;
 
     /** The maximum number of times that a request is restarted, and also that it waits for keys. */
     static final int ATTEMPTS_MAX = 12;
@@ -47,7 +47,7 @@ abstract class EncryptedCall<Q, T> implements ResponseCallback<T> {
     }
 
     /** Whether the request reads or writes values that may be encrypted under the given rules. */
-    abstract boolean concerns(EncryptionRules now);
+    abstract boolean involvesSecrets(EncryptionRules now);
 
     abstract Q encrypt(EncryptionRules now) throws UnusableValueException;
 
@@ -77,7 +77,7 @@ abstract class EncryptedCall<Q, T> implements ResponseCallback<T> {
     /** Sends the request, encrypted if it concerns secret values. */
     final void start() {
         EncryptionRules now = rules.current();
-        if (concerns(now)) {
+        if (involvesSecrets(now)) {
             sendEncrypted();
         } else {
             sendPlain(now);
@@ -110,7 +110,7 @@ abstract class EncryptedCall<Q, T> implements ResponseCallback<T> {
     public final void succeed(T response) {
         if (plain) {
             EncryptionRules now = rules.current();
-            if (now == sentWith || !concerns(now)) {
+            if (now == sentWith || !involvesSecrets(now)) {
                 callback.succeed(response);
                 return;
             }
@@ -149,10 +149,10 @@ abstract class EncryptedCall<Q, T> implements ResponseCallback<T> {
 
     /** Runs the task after a delay if the keys are still being unwrapped, and otherwise fails the call. */
     final void retry(UnusableValueException failure, Runnable task) {
-        if (rules.current().mayPass(failure) && waits < ATTEMPTS_MAX) {
+        if (rules.current().isTransient(failure) && waits < ATTEMPTS_MAX) {
             rules.retryLater(waits++, () -> callback.execute(task));
         } else {
-            failure.tell(callback);
+            failure.reportTo(callback);
         }
     }
 

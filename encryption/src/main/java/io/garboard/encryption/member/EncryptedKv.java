@@ -2,8 +2,8 @@ package io.garboard.encryption.member;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import io.garboard.core.row.AnswerBuffer;
 import io.garboard.core.row.KeyValueRow;
+import io.garboard.core.row.ResponseBuffer;
 import io.garboard.core.service.KvService;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.ResponseCallback;
@@ -49,7 +49,7 @@ final class EncryptedKv implements KvService {
     private void put(RequestContext context, PutRequest request, ResponseCallback<PutResponse> callback, int tries) {
         EncryptionRules now = rules.current();
         PutCall call = new PutCall(context, request, callback, tries);
-        if (!call.concerns(now)) {
+        if (!call.involvesSecrets(now)) {
             call.sendPlain(now);
         } else if (request.getIgnoreValue() && now.isReencrypting()) {
             // The value that ignore_value keeps must be re-encrypted, which takes a transaction.
@@ -68,7 +68,7 @@ final class EncryptedKv implements KvService {
         }
 
         @Override
-        boolean concerns(EncryptionRules now) {
+        boolean involvesSecrets(EncryptionRules now) {
             return now.isSecret(request.getKey()) || now.mayBeEncrypted(request.getKey());
         }
 
@@ -102,18 +102,18 @@ final class EncryptedKv implements KvService {
     public void range(
             RequestContext context,
             RangeRequest request,
-            AnswerBuffer buffer,
+            ResponseBuffer buffer,
             ResponseCallback<RangeResponse> callback) {
         range(new RangeCall(context, request, buffer, callback), buffer);
     }
 
-    private void range(RangeCall call, AnswerBuffer buffer) {
+    private void range(RangeCall call, ResponseBuffer buffer) {
         EncryptionRules now = rules.current();
-        if (!call.concerns(now)) {
+        if (!call.involvesSecrets(now)) {
             call.sendPlain(now);
         } else if (SortByValue.of(call.request) == null) {
             DecryptingBuffer rows = new DecryptingBuffer(buffer, now);
-            inner.range(call.context, call.request, rows, rows.answerOf(call, rules, () -> range(call, buffer)));
+            inner.range(call.context, call.request, rows, rows.callbackFor(call, rules, () -> range(call, buffer)));
         } else {
             call.sendEncrypted();
         }
@@ -121,20 +121,20 @@ final class EncryptedKv implements KvService {
 
     private final class RangeCall extends EncryptedCall<RangeRequest, RangeResponse> {
 
-        private final @Nullable AnswerBuffer buffer;
+        private final @Nullable ResponseBuffer buffer;
         private @Nullable SortByValue sort;
 
         RangeCall(
                 RequestContext context,
                 RangeRequest request,
-                @Nullable AnswerBuffer buffer,
+                @Nullable ResponseBuffer buffer,
                 ResponseCallback<RangeResponse> callback) {
             super(context, request, rules, callback, 0);
             this.buffer = buffer;
         }
 
         @Override
-        boolean concerns(EncryptionRules now) {
+        boolean involvesSecrets(EncryptionRules now) {
             boolean needsValues = !request.getCountOnly()
                     && (!request.getKeysOnly() || request.getSortTarget() == RangeRequest.SortTarget.VALUE);
             return now.mayBeEncrypted(request.getKey(), request.getRangeEnd()) && needsValues;
@@ -163,7 +163,7 @@ final class EncryptedKv implements KvService {
 
         @Override
         boolean isLong(RangeResponse response) {
-            return response.getKvsCount() > LONG_FROM;
+            return response.getKvsCount() > SHORT_ROWS_MAX;
         }
 
         @Override
@@ -195,7 +195,7 @@ final class EncryptedKv implements KvService {
         }
 
         @Override
-        boolean concerns(EncryptionRules now) {
+        boolean involvesSecrets(EncryptionRules now) {
             return now.mayBeEncrypted(request.getKey(), request.getRangeEnd());
         }
 
@@ -224,7 +224,7 @@ final class EncryptedKv implements KvService {
     private void txn(RequestContext context, TxnRequest request, ResponseCallback<TxnResponse> callback, int tries) {
         EncryptionRules now = rules.current();
         TxnCall call = new TxnCall(context, request, callback, tries);
-        if (!call.concerns(now)) {
+        if (!call.involvesSecrets(now)) {
             call.sendPlain(now);
         } else if (TxnEncryption.dependsOnValues(request, now)) {
             new GuardedTxn(call, inner, rules).start();
@@ -240,7 +240,7 @@ final class EncryptedKv implements KvService {
         }
 
         @Override
-        boolean concerns(EncryptionRules now) {
+        boolean involvesSecrets(EncryptionRules now) {
             return !now.isOff() && TxnEncryption.touches(request, now);
         }
 

@@ -150,7 +150,7 @@ final class EncryptedWatch implements WatchService {
         private @Nullable WatchResponse unusable(
                 WatchResponse response, UnusableValueException failure, EncryptionRules now, boolean waited) {
             waits = waited ? waits + 1 : 0;
-            if (now.mayPass(failure) && waits < WAITS_MAX) {
+            if (now.isTransient(failure) && waits < WAITS_MAX) {
                 waiting = response;
                 rules.retryLater(waits, onReady);
                 return null;

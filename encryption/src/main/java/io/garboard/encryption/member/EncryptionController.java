@@ -38,7 +38,7 @@ final class EncryptionController {
     private static final Logger LOG = LoggerFactory.getLogger(EncryptionController.class);
     private static final long IDLE_MILLIS = 200;
     private static final long POLL_MILLIS = 100;
-    private static final long TROUBLE_MILLIS = 1_000;
+    private static final long RETRY_MILLIS = 1_000;
     /** The interval between checks for a key service change, each of which can take several service calls. */
     private static final long SERVICE_CHANGE_NANOS = 3_000_000_000L;
 
@@ -50,7 +50,7 @@ final class EncryptionController {
     private final PeerEncryptionPoll peers;
     private final ReencryptionScan scan;
     private final EpochAudit audit;
-    private String lastTrouble = "";
+    private String lastFailure = "";
     private List<String> lastDissenters = List.of();
     private long nextKekRotationNanos;
     private long nextServiceChangeNanos = System.nanoTime();
@@ -85,7 +85,7 @@ final class EncryptionController {
         }
         try {
             long pauseMillis = step();
-            lastTrouble = "";
+            lastFailure = "";
             return pauseMillis;
         } catch (OutdatedException e) {
             return core.encryptsAtOnce() ? 1 : POLL_MILLIS;
@@ -94,12 +94,12 @@ final class EncryptionController {
                 | KeyringChangeException
                 | IOException
                 | RuntimeException e) {
-            String trouble = e instanceof UnusableValueException ? "keys are missing" : String.valueOf(e.getMessage());
-            if (!trouble.equals(lastTrouble)) {
-                LOG.warn("encryption maintenance failed, retrying: {}", trouble);
+            String failure = e instanceof UnusableValueException ? "keys are missing" : String.valueOf(e.getMessage());
+            if (!failure.equals(lastFailure)) {
+                LOG.warn("encryption maintenance failed, retrying: {}", failure);
             }
-            lastTrouble = trouble;
-            return TROUBLE_MILLIS;
+            lastFailure = failure;
+            return RETRY_MILLIS;
         }
     }
 
@@ -109,7 +109,7 @@ final class EncryptionController {
                     InterruptedException {
         EncryptionState state = core.state();
         Keyring keyring = MemberEncryption.keyringOf(state);
-        if (!peers.isInForce(state) && mayAdoptSettings(state)) {
+        if (!peers.isInEffect(state) && mayAdoptSettings(state)) {
             keyrings.adoptSettings(state);
             LOG.info(
                     "secret prefixes are now {}, previously {}: stored values are rewritten in the background",
@@ -209,7 +209,7 @@ final class EncryptionController {
             return IDLE_MILLIS;
         }
         if (!PeerEncryptionPoll.obstaclesToRetirement(state, peers.ask()).isEmpty()) {
-            return TROUBLE_MILLIS;
+            return RETRY_MILLIS;
         }
         refuseIfBlocked(state);
         EncryptionRules now = rules.current();
@@ -255,9 +255,9 @@ final class EncryptionController {
 
         private static final int ROWS_MAX = 128;
         private static final long BYTES_MAX = 256 * 1024;
-        private static final int LOOKED_AT_A_VIEW = 2_000;
+        private static final int ROWS_PER_VIEW = 2_000;
         /** The most rows that one step scans without finding one to rewrite, before the cursor is replicated. */
-        private static final int LOOKED_AT_MAX = 100_000;
+        private static final int SCANNED_ROWS_MAX = 100_000;
 
         private final EncryptionService core;
         private final ValueCipher cipher;
@@ -265,7 +265,7 @@ final class EncryptionController {
         private final List<RewrittenRow> rows = new ArrayList<>();
         private long bytes;
         private long unreadable;
-        private @Nullable UnusableValueException trouble;
+        private @Nullable UnusableValueException failure;
 
         ReencryptionScan(EncryptionService core, ValueCipher cipher) {
             this.core = core;
@@ -283,14 +283,14 @@ final class EncryptionController {
             rows.clear();
             bytes = 0;
             unreadable = 0;
-            trouble = null;
+            failure = null;
             byte[] cursor = state.getReencryption().getCursor().toByteArray();
             long end = state.getReencryption().getEndRevision();
-            for (int looked = 0; looked < LOOKED_AT_MAX && rows.isEmpty() && !EpochAudit.isBeyond(cursor, end); ) {
-                cursor = core.scan(cursor, end, LOOKED_AT_A_VIEW, (rowKey, row) -> visit(rowKey, row, rules, keyring));
-                looked += LOOKED_AT_A_VIEW;
-                if (trouble != null) {
-                    throw trouble;
+            for (int scanned = 0; scanned < SCANNED_ROWS_MAX && rows.isEmpty() && !EpochAudit.isBeyond(cursor, end); ) {
+                cursor = core.scan(cursor, end, ROWS_PER_VIEW, (rowKey, row) -> visit(rowKey, row, rules, keyring));
+                scanned += ROWS_PER_VIEW;
+                if (failure != null) {
+                    throw failure;
                 }
             }
             return RewriteRows.newBuilder()
@@ -316,7 +316,7 @@ final class EncryptionController {
                 }
             } catch (UnusableValueException e) {
                 if (e.error() == EtcdError.KEYS_UNAVAILABLE) {
-                    trouble = e;
+                    failure = e;
                     return false;
                 }
                 unreadable++;
@@ -341,7 +341,7 @@ final class EncryptionController {
             }
             byte[] plain = rules.decryptStored(view);
             if (plain == null) {
-                return rules.passes(view) ? null : encrypted(keyring);
+                return rules.isExempt(view) ? null : encrypted(keyring);
             }
             // Re-encrypt even a value that is exempt by now, or it would be lost when its epoch is retired.
             view.read(plain, 0, plain.length);

@@ -67,7 +67,7 @@ final class EncryptionRules {
             return error;
         }
 
-        void tell(ResponseCallback<?> callback) {
+        void reportTo(ResponseCallback<?> callback) {
             callback.fail(error, String.valueOf(getMessage()));
         }
     }
@@ -143,7 +143,7 @@ final class EncryptionRules {
     }
 
     /** Whether the row's value is exempt from encryption because kube-apiserver has encrypted it itself. */
-    boolean passes(KeyValueRow row) {
+    boolean isExempt(KeyValueRow row) {
         return passKubernetes
                 && row.valueLength >= KUBERNETES_MARK.size()
                 && KUBERNETES_MARK.equals(ByteString.copyFrom(row.bytes, row.valueStart, KUBERNETES_MARK.size()));
@@ -151,7 +151,7 @@ final class EncryptionRules {
 
     /** Whether the row may be stored unencrypted: it predates encryption, or is exempt as Kubernetes' ciphertext. */
     private boolean mayBePlain(KeyValueRow row) {
-        return row.modRevision() <= state.getPlainUntilRevision() || passes(row);
+        return row.modRevision() <= state.getPlainUntilRevision() || isExempt(row);
     }
 
     /** Returns the value to store in place of {@code value}, for a key that {@link #isSecret(ByteString) is secret}. */
@@ -315,9 +315,9 @@ final class EncryptionRules {
 
     /** Returns the cipher's error for a value that should be a ciphertext of this keyring but is not. */
     private UnusableValueException refusal(KeyValueRow row, UnwrappedKeyring keyring) {
-        byte[] nowhere = new byte[row.valueLength];
+        byte[] scratch = new byte[row.valueLength];
         try (Decryptor decryptor = decryptor()) {
-            decrypt(row, keyring, decryptor, nowhere, 0);
+            decrypt(row, keyring, decryptor, scratch, 0);
         } catch (UnusableValueException e) {
             return e;
         }
@@ -325,7 +325,7 @@ final class EncryptionRules {
     }
 
     private UnusableValueException unusable(ValueCipherException failure, @Nullable KeyValueRow row) {
-        boolean passing =
+        boolean retriable =
                 switch (failure.kind()) {
                     case KEY_UNAVAILABLE -> true;
                     // An epoch is replicated before any value that uses it. So an epoch that is in the replicated
@@ -335,7 +335,7 @@ final class EncryptionRules {
                 };
         String which = row == null ? "" : " of " + describe(row);
         return new UnusableValueException(
-                passing ? EtcdError.KEYS_UNAVAILABLE : EtcdError.VALUE_UNREADABLE,
+                retriable ? EtcdError.KEYS_UNAVAILABLE : EtcdError.VALUE_UNREADABLE,
                 "garboard: value" + which + ": " + failure.getMessage());
     }
 
@@ -347,7 +347,7 @@ final class EncryptionRules {
     }
 
     /** Whether the failure is worth a retry, because the missing key may be unwrapped shortly. */
-    boolean mayPass(UnusableValueException failure) {
+    boolean isTransient(UnusableValueException failure) {
         return failure.error() == EtcdError.KEYS_UNAVAILABLE && keys.isUnwrapping();
     }
 

@@ -66,7 +66,7 @@ final class GuardedTxn {
     }
 
     private void sendDecided(StoredValues values, EncryptionRules readWith) {
-        new Step(decide(call.request, values, readWith), this::answer) {
+        new Step(decide(call.request, values, readWith), this::completeOrRetry) {
             @Override
             TxnRequest encrypt(EncryptionRules current) throws UnusableValueException {
                 return TxnRequest.newBuilder()
@@ -89,7 +89,7 @@ final class GuardedTxn {
         }.sendEncrypted();
     }
 
-    private void answer(TxnResponse response) {
+    private void completeOrRetry(TxnResponse response) {
         if (response.getSucceeded()) {
             call.callback.succeed(Txns.onlyTxn(response));
         } else if (attempts < ATTEMPTS_MAX) {
@@ -108,7 +108,7 @@ final class GuardedTxn {
         }
 
         @Override
-        boolean concerns(EncryptionRules now) {
+        boolean involvesSecrets(EncryptionRules now) {
             return true;
         }
 
@@ -146,7 +146,7 @@ final class GuardedTxn {
         for (RequestOp op : branch) {
             if (op.hasRequestTxn()) {
                 decided.add(Txns.txn(decide(op.getRequestTxn(), values, rules)));
-            } else if (op.hasRequestPut() && TxnEncryption.takesValueOver(op.getRequestPut(), rules)) {
+            } else if (op.hasRequestPut() && TxnEncryption.mustRewriteValue(op.getRequestPut(), rules)) {
                 PutRequest put = op.getRequestPut();
                 decided.add(Txns.put(withValue(put, values.value(put.getKey()))));
             } else {
@@ -175,13 +175,13 @@ final class GuardedTxn {
     private static final class StoredValues {
 
         /** The key range of a comparison or a put. As in etcd, an empty {@code rangeEnd} means a single key. */
-        private record Place(ByteString key, ByteString rangeEnd) {}
+        private record KeySpan(ByteString key, ByteString rangeEnd) {}
 
         /** A row with its value decrypted. */
         private record Row(ByteString key, ByteString value, long modRevision) {}
 
-        private final Set<Place> places = new LinkedHashSet<>();
-        private final Map<Place, List<Row>> rows = new LinkedHashMap<>();
+        private final Set<KeySpan> spans = new LinkedHashSet<>();
+        private final Map<KeySpan, List<Row>> rows = new LinkedHashMap<>();
         private final Set<Compare> guards = new LinkedHashSet<>();
         private long revision;
 
@@ -195,7 +195,7 @@ final class GuardedTxn {
         private void collect(TxnRequest request, EncryptionRules rules) {
             for (Compare compare : request.getCompareList()) {
                 if (TxnEncryption.comparesSecret(compare, rules)) {
-                    places.add(new Place(compare.getKey(), compare.getRangeEnd()));
+                    spans.add(new KeySpan(compare.getKey(), compare.getRangeEnd()));
                 }
             }
             collect(request.getSuccessList(), rules);
@@ -206,8 +206,8 @@ final class GuardedTxn {
             for (RequestOp op : branch) {
                 if (op.hasRequestTxn()) {
                     collect(op.getRequestTxn(), rules);
-                } else if (op.hasRequestPut() && TxnEncryption.takesValueOver(op.getRequestPut(), rules)) {
-                    places.add(new Place(op.getRequestPut().getKey(), ByteString.EMPTY));
+                } else if (op.hasRequestPut() && TxnEncryption.mustRewriteValue(op.getRequestPut(), rules)) {
+                    spans.add(new KeySpan(op.getRequestPut().getKey(), ByteString.EMPTY));
                 }
             }
         }
@@ -215,10 +215,10 @@ final class GuardedTxn {
         /** Returns a transaction that reads all collected key ranges at one revision. */
         TxnRequest read() {
             TxnRequest.Builder request = TxnRequest.newBuilder();
-            for (Place place : places) {
+            for (KeySpan span : spans) {
                 request.addSuccess(Txns.range(RangeRequest.newBuilder()
-                        .setKey(place.key)
-                        .setRangeEnd(place.rangeEnd)
+                        .setKey(span.key)
+                        .setRangeEnd(span.rangeEnd)
                         .build()));
             }
             return request.build();
@@ -229,7 +229,7 @@ final class GuardedTxn {
             revision = response.getHeader().getRevision();
             KeyValueRow view = new KeyValueRow();
             Iterator<ResponseOp> results = response.getResponsesList().iterator();
-            for (Place place : places) {
+            for (KeySpan span : spans) {
                 RangeResponse range = results.next().getResponseRange();
                 List<Row> found = new ArrayList<>(range.getKvsCount());
                 for (ByteString row : range.getKvsList()) {
@@ -237,24 +237,24 @@ final class GuardedTxn {
                     found.add(new Row(
                             ByteString.copyFrom(view.key()), ByteString.copyFrom(view.value()), view.modRevision()));
                 }
-                rows.put(place, found);
+                rows.put(span, found);
             }
         }
 
         /** Evaluates a value comparison as etcd does, and adds the guards that keep the result valid. */
         boolean holds(Compare compare) {
-            Place place = new Place(compare.getKey(), compare.getRangeEnd());
-            List<Row> found = rows.getOrDefault(place, List.of());
+            KeySpan span = new KeySpan(compare.getKey(), compare.getRangeEnd());
+            List<Row> found = rows.getOrDefault(span, List.of());
             for (Row row : found) {
                 if (!holds(compare, row.value)) {
                     guards.add(Txns.unchanged(row.key, row.modRevision));
                     return false;
                 }
             }
-            if (place.rangeEnd.isEmpty()) {
-                guards.add(Txns.unchanged(place.key, found.isEmpty() ? 0 : found.get(0).modRevision));
+            if (span.rangeEnd.isEmpty()) {
+                guards.add(Txns.unchanged(span.key, found.isEmpty() ? 0 : found.get(0).modRevision));
             } else {
-                guards.add(Txns.nothingNewer(place.key, place.rangeEnd, revision));
+                guards.add(Txns.nothingNewer(span.key, span.rangeEnd, revision));
                 if (!found.isEmpty()) {
                     guards.add(Txns.unchanged(found.get(0).key, found.get(0).modRevision));
                 }
@@ -276,7 +276,7 @@ final class GuardedTxn {
         /** Returns the key's value, or null if it does not exist, and adds a guard that the key is unchanged. */
         @Nullable
         ByteString value(ByteString key) {
-            List<Row> found = rows.getOrDefault(new Place(key, ByteString.EMPTY), List.of());
+            List<Row> found = rows.getOrDefault(new KeySpan(key, ByteString.EMPTY), List.of());
             guards.add(Txns.unchanged(key, found.isEmpty() ? 0 : found.get(0).modRevision));
             return found.isEmpty() ? null : found.get(0).value;
         }

@@ -2,7 +2,7 @@ package io.garboard.encryption.member;
 
 import com.google.protobuf.ByteString;
 import io.garboard.core.peer.wire.PeerEncryptionResponse;
-import io.garboard.core.service.EncryptionService.MemberAnswer;
+import io.garboard.core.service.EncryptionService.MemberResponse;
 import io.garboard.encryption.keyring.Keyring;
 import io.garboard.encryption.keyring.KeyringEditor;
 import io.garboard.encryption.member.KeyringAdminService.KeyringChangeException;
@@ -51,13 +51,13 @@ final class KeyServiceChange {
 
     /** Returns why members might fail to unwrap with the current key service. An unreachable member is a reason. */
     List<String> obstacles() throws InterruptedException {
-        List<MemberAnswer> members = peers.ask();
+        List<MemberResponse> members = peers.ask();
         List<String> obstacles = new ArrayList<>();
-        for (MemberAnswer member : members) {
-            PeerEncryptionResponse answer = member.answer();
-            if (answer == null) {
+        for (MemberResponse member : members) {
+            PeerEncryptionResponse response = member.response();
+            if (response == null) {
                 obstacles.add(member.name() + " does not respond");
-            } else if (answer.getProbe().isEmpty()) {
+            } else if (response.getProbe().isEmpty()) {
                 obstacles.add(member.name() + " has no previousKeyServices, or cannot use its keyService");
             }
         }
@@ -75,16 +75,16 @@ final class KeyServiceChange {
         }
         // Other members may already be configured with yet another key service.
         return otherKeys(peers.ask().stream()
-                .filter(member ->
-                        member.answer() != null && !member.answer().getProbe().isEmpty())
+                .filter(member -> member.response() != null
+                        && !member.response().getProbe().isEmpty())
                 .toList());
     }
 
-    private List<String> otherKeys(List<MemberAnswer> members) {
+    private List<String> otherKeys(List<MemberResponse> members) {
         try {
             String keyId = editor.probe().keyId();
             return members.stream()
-                    .filter(member -> !hasKey(Objects.requireNonNull(member.answer()), keyId))
+                    .filter(member -> !hasKey(Objects.requireNonNull(member.response()), keyId))
                     .map(member -> "the keyService of " + member.name() + " has another key")
                     .toList();
         } catch (KeyServiceException e) {
@@ -92,9 +92,9 @@ final class KeyServiceChange {
         }
     }
 
-    private boolean hasKey(PeerEncryptionResponse answer, String keyId) {
-        return answer.getProbeKeyId().equals(keyId)
-                && editor.accepts(new WrappedKey(keyId, answer.getProbe().toByteArray()));
+    private boolean hasKey(PeerEncryptionResponse response, String keyId) {
+        return response.getProbeKeyId().equals(keyId)
+                && editor.accepts(new WrappedKey(keyId, response.getProbe().toByteArray()));
     }
 
     /**

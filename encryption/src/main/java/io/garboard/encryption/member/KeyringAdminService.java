@@ -4,10 +4,10 @@ import com.google.protobuf.ByteString;
 import io.garboard.core.command.EncryptionChange;
 import io.garboard.core.command.EncryptionState;
 import io.garboard.core.error.EtcdError;
-import io.garboard.core.service.Answers;
-import io.garboard.core.service.Answers.RefusedException;
 import io.garboard.core.service.EncryptionService;
 import io.garboard.core.service.ResponseCallback;
+import io.garboard.core.service.Responses;
+import io.garboard.core.service.Responses.RefusedException;
 import io.garboard.encryption.cipher.ValueCipher;
 import io.garboard.encryption.config.EncryptionSettings;
 import io.garboard.encryption.keyring.Keyring;
@@ -101,13 +101,13 @@ public final class KeyringAdminService {
 
     /** Rewraps the keyring with the key service's current key. Returns a message for the operator. */
     public String rotateKek() throws KeyringChangeException {
-        Keyring changed = repeat(this::rewrap);
+        Keyring changed = retryOnConflict(this::rewrap);
         return "the keyring is wrapped with key " + changed.active().keyId();
     }
 
     /** Adds a data key, which replaces the active one once members have it. Returns a message for the operator. */
     public String rotateDek() throws KeyringChangeException {
-        Keyring changed = repeat(this::addEpoch);
+        Keyring changed = retryOnConflict(this::addEpoch);
         return "epoch " + changed.newest().number()
                 + " is added; it becomes active once members have unwrapped it, and stored values are rewritten then";
     }
@@ -116,7 +116,7 @@ public final class KeyringAdminService {
         Keyring make() throws KeyServiceException, KeyringChangeException, InterruptedException;
     }
 
-    private static Keyring repeat(KeyringChange change) throws KeyringChangeException {
+    private static Keyring retryOnConflict(KeyringChange change) throws KeyringChangeException {
         for (int i = 0; i < ATTEMPTS_MAX; i++) {
             try {
                 return change.make();
@@ -154,13 +154,13 @@ public final class KeyringAdminService {
     /** Rewraps the seeds of all data keys with the key service's current key, and returns the new keyring. */
     Keyring rewrap() throws KeyServiceException, KeyringChangeException, InterruptedException {
         EncryptionState state = core.state();
-        Keyring keyring = presentIn(state);
+        Keyring keyring = requireKeyring(state);
         serviceChange.checkMayWrap(keyring);
         UnwrappedKeyring unwrapped = unwrapper.keyring();
         Keyring next = unwrapped != null
                         && unwrapped.isComplete()
                         && unwrapped.keyring().equals(keyring)
-                ? editor.wrapAgain(unwrapped)
+                ? editor.rewrapFromMemory(unwrapped)
                 : editor.rewrap(keyring);
         replace(state, next, false);
         LOG.info("the keyring is wrapped with key {}", next.active().keyId());
@@ -180,7 +180,7 @@ public final class KeyringAdminService {
     /** Adds an epoch, that is, a new data key. No value is encrypted with it until it is activated. */
     Keyring addEpoch() throws KeyServiceException, KeyringChangeException, InterruptedException {
         EncryptionState state = core.state();
-        Keyring keyring = presentIn(state);
+        Keyring keyring = requireKeyring(state);
         serviceChange.checkMayWrap(keyring);
         if (keyring.newest().number() > keyring.activeEpoch()) {
             throw new KeyringChangeException("epoch " + keyring.newest().number() + " is about to become active");
@@ -200,7 +200,7 @@ public final class KeyringAdminService {
 
     /** Starts re-encryption again from the first row. */
     void restartReencryption(EncryptionState state) throws KeyringChangeException, InterruptedException {
-        replace(state, presentIn(state), true);
+        replace(state, requireKeyring(state), true);
         LOG.warn("stored values still need an old data key: restarting re-encryption");
     }
 
@@ -211,7 +211,7 @@ public final class KeyringAdminService {
         LOG.info("epoch {} is retired: its seed is destroyed", epoch);
     }
 
-    private static Keyring presentIn(EncryptionState state) throws KeyringChangeException {
+    private static Keyring requireKeyring(EncryptionState state) throws KeyringChangeException {
         Keyring keyring = MemberEncryption.keyringOf(state);
         if (keyring == null) {
             throw new KeyringChangeException("there is no keyring: nothing is encrypted");
@@ -242,7 +242,7 @@ public final class KeyringAdminService {
     }
 
     static ByteString startOf(Keyring keyring, Keyring.Epoch epoch) {
-        return ByteString.copyFrom(ValueCipher.start(keyring.id(), epoch));
+        return ByteString.copyFrom(ValueCipher.headerPrefix(keyring.id(), epoch));
     }
 
     private void propose(EncryptionChange.Builder change) throws KeyringChangeException, InterruptedException {
@@ -253,7 +253,7 @@ public final class KeyringAdminService {
     static EncryptionState await(Consumer<ResponseCallback<EncryptionState>> request)
             throws KeyringChangeException, InterruptedException {
         try {
-            return Answers.ask(request).get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+            return Responses.ask(request).get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
         } catch (TimeoutException e) {
             throw new KeyringChangeException("the Raft proposal timed out after " + TIMEOUT_SECONDS + " s");
         } catch (ExecutionException e) {

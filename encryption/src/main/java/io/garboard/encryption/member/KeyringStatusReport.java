@@ -8,7 +8,7 @@ import io.garboard.core.command.Reencryption;
 import io.garboard.core.encryption.rules.KeyPrefixes;
 import io.garboard.core.peer.wire.PeerEncryptionResponse;
 import io.garboard.core.service.EncryptionService;
-import io.garboard.core.service.EncryptionService.MemberAnswer;
+import io.garboard.core.service.EncryptionService.MemberResponse;
 import io.garboard.encryption.keyring.Keyring;
 import io.garboard.encryption.keyring.KeyringUnwrapper;
 import io.garboard.encryption.keyring.KeyringUnwrapper.ServiceStatus;
@@ -41,7 +41,7 @@ final class KeyringStatusReport {
     /** Returns the report as text. Blocks while it polls the members and scans the keys. */
     String text() throws InterruptedException {
         EncryptionState state = core.state();
-        List<MemberAnswer> members = peers.ask();
+        List<MemberResponse> members = peers.ask();
         List<String> lines = new ArrayList<>();
         Keyring keyring = MemberEncryption.keyringOf(state);
         if (keyring == null) {
@@ -96,18 +96,18 @@ final class KeyringStatusReport {
         return String.join("\n", lines) + "\n";
     }
 
-    private static List<String> obstaclesToPurge(EncryptionState state, List<MemberAnswer> members) {
+    private static List<String> obstaclesToPurge(EncryptionState state, List<MemberResponse> members) {
         if (state.hasReencryption() && !state.getReencryption().getComplete()) {
             return List.of("re-encryption is under way");
         }
         List<String> obstacles = new ArrayList<>();
-        for (MemberAnswer member : members) {
-            PeerEncryptionResponse answer = member.answer();
-            if (answer == null) {
+        for (MemberResponse member : members) {
+            PeerEncryptionResponse response = member.response();
+            if (response == null) {
                 obstacles.add(member.name() + " does not respond");
-            } else if (answer.getPurgeUnsupported()) {
+            } else if (response.getPurgeUnsupported()) {
                 obstacles.add("the backend of " + member.name() + " cannot erase them");
-            } else if (answer.getPurgedVersion() < state.getVersion()) {
+            } else if (response.getPurgedVersion() < state.getVersion()) {
                 obstacles.add(member.name() + " has not purged them yet");
             }
         }
@@ -142,8 +142,8 @@ final class KeyringStatusReport {
 
     private static String line(ServiceStatus state, boolean isChanging) {
         String health = state.failure().isEmpty() ? "ok" : state.failure();
-        String since = state.millisSinceAnswer().isPresent()
-                ? ", last responded " + state.millisSinceAnswer().getAsLong() / 1000 + " s ago"
+        String since = state.millisSinceSuccess().isPresent()
+                ? ", last responded " + state.millisSinceSuccess().getAsLong() / 1000 + " s ago"
                 : "";
         String rewrap = state.rewrapNeeded() && !isChanging
                 ? ", rotate-kek is due: its current key is " + state.currentKeyId()
@@ -154,7 +154,7 @@ final class KeyringStatusReport {
     /** Returns the report as JSON. Blocks while it polls the members and scans the keys. */
     String json() throws InterruptedException {
         EncryptionState state = core.state();
-        List<MemberAnswer> members = peers.ask();
+        List<MemberResponse> members = peers.ask();
         Keyring keyring = MemberEncryption.keyringOf(state);
         ObjectNode json = JsonNodeFactory.instance.objectNode();
         if (keyring != null) {
@@ -222,8 +222,8 @@ final class KeyringStatusReport {
         json.put("error", service.failure());
         json.put("currentKeyId", service.currentKeyId());
         json.put("rotateKekDue", service.rewrapNeeded());
-        if (service.millisSinceAnswer().isPresent()) {
-            json.put("millisSinceResponse", service.millisSinceAnswer().getAsLong());
+        if (service.millisSinceSuccess().isPresent()) {
+            json.put("millisSinceResponse", service.millisSinceSuccess().getAsLong());
         }
     }
 }

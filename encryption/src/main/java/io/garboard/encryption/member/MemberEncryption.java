@@ -76,7 +76,8 @@ public final class MemberEncryption implements EncryptionRules.Source, AutoClose
         clearSecrets = new ClearSecrets(core::state, !configured.isEmpty());
         core.plainRows(this::plainRow);
         core.describe(() -> KeyServiceChange.withProbe(
-                PeerEncryptionPoll.ownAnswer(settings, keys.keyring()), unwrapper == null ? null : unwrapper.probe()));
+                PeerEncryptionPoll.ownResponse(settings, keys.keyring()),
+                unwrapper == null ? null : unwrapper.probe()));
         if (settings == null || unwrapper == null) {
             controller = Poller.NONE;
             keyringAdmin = null;
@@ -222,11 +223,11 @@ public final class MemberEncryption implements EncryptionRules.Source, AutoClose
 
     /** Whether the keyring has been unwrapped at least once. Also true if there is no keyring. */
     public boolean hasOpenedKeyring() {
-        return unwrapper == null ? core.state().getKeyring().isEmpty() : !unwrapper.hasNeverOpened();
+        return unwrapper == null ? core.state().getKeyring().isEmpty() : !unwrapper.hasNeverUnwrapped();
     }
 
     /** Describes any problem with the encryption keys, for {@code /readyz}; empty if there is none. */
-    public String trouble() {
+    public String keyProblem() {
         EncryptionState state = current().state();
         if (state.getSecretPrefixesCount() + state.getFormerPrefixesCount() == 0) {
             return configured.isEmpty() ? "" : keys.reason();

@@ -3,7 +3,7 @@ package io.garboard.encryption.member;
 import com.google.protobuf.ByteString;
 import io.garboard.core.command.EncryptionState;
 import io.garboard.core.peer.wire.PeerEncryptionResponse;
-import io.garboard.core.service.EncryptionService.MemberAnswer;
+import io.garboard.core.service.EncryptionService.MemberResponse;
 import io.garboard.encryption.config.EncryptionSettings;
 import io.garboard.encryption.keyring.Keyring;
 import io.garboard.encryption.keyring.UnwrappedKeyring;
@@ -26,48 +26,48 @@ import org.jspecify.annotations.Nullable;
  */
 final class PeerEncryptionPoll {
 
-    private final Consumer<Consumer<List<MemberAnswer>>> members;
+    private final Consumer<Consumer<List<MemberResponse>>> members;
     private final Set<ByteString> prefixes;
     private final boolean passKubernetes;
-    private final long patienceNanos;
+    private final long awaitUnreachableNanos;
     private final LongSupplier nanoClock;
     private String waitingFor = "";
     private long sinceNanos;
 
     /** @param members polls all members, like {@link io.garboard.core.service.EncryptionService#ask} */
     PeerEncryptionPoll(
-            Consumer<Consumer<List<MemberAnswer>>> members, EncryptionSettings settings, LongSupplier nanoClock) {
+            Consumer<Consumer<List<MemberResponse>>> members, EncryptionSettings settings, LongSupplier nanoClock) {
         this.members = members;
         this.prefixes = new HashSet<>(MemberEncryption.bytes(settings.prefixes()));
         this.passKubernetes = settings.passKubernetes();
-        this.patienceNanos = settings.awaitUnreachable().toNanos();
+        this.awaitUnreachableNanos = settings.awaitUnreachable().toNanos();
         this.nanoClock = nanoClock;
     }
 
     /** Polls all members, blocking for up to 30 seconds. A member that did not respond has a null response. */
-    List<MemberAnswer> ask() throws InterruptedException {
-        CompletableFuture<List<MemberAnswer>> answers = new CompletableFuture<>();
-        members.accept(answers::complete);
+    List<MemberResponse> ask() throws InterruptedException {
+        CompletableFuture<List<MemberResponse>> responses = new CompletableFuture<>();
+        members.accept(responses::complete);
         try {
-            return answers.get(30, TimeUnit.SECONDS);
+            return responses.get(30, TimeUnit.SECONDS);
         } catch (ExecutionException | TimeoutException e) {
             throw new IllegalStateException("the poll of the members did not complete", e);
         }
     }
 
     /** Builds this member's response to a poll: its unwrapped epochs and its encryption settings. */
-    static PeerEncryptionResponse ownAnswer(
+    static PeerEncryptionResponse ownResponse(
             @Nullable EncryptionSettings settings, @Nullable UnwrappedKeyring unwrapped) {
-        PeerEncryptionResponse.Builder answer = PeerEncryptionResponse.newBuilder();
+        PeerEncryptionResponse.Builder response = PeerEncryptionResponse.newBuilder();
         if (unwrapped != null) {
-            answer.setKeyringId(idOf(unwrapped.keyring())).addAllUnwrappedEpochs(unwrapped.unwrappedEpochs());
+            response.setKeyringId(idOf(unwrapped.keyring())).addAllUnwrappedEpochs(unwrapped.unwrappedEpochs());
         }
         if (settings != null) {
-            answer.setConfigured(true)
+            response.setConfigured(true)
                     .addAllPrefixes(MemberEncryption.bytes(settings.prefixes()))
                     .setPassKubernetes(settings.passKubernetes());
         }
-        return answer.build();
+        return response.build();
     }
 
     private static ByteString idOf(Keyring keyring) {
@@ -75,7 +75,7 @@ final class PeerEncryptionPoll {
     }
 
     /** Whether the replicated state already matches this member's encryption settings. */
-    boolean isInForce(EncryptionState state) {
+    boolean isInEffect(EncryptionState state) {
         boolean passing = state.getRequiredValueStartsList().contains(EncryptionRules.KUBERNETES_MARK);
         return sameAs(state.getSecretPrefixesList()) && (prefixes.isEmpty() || passing == passKubernetes);
     }
@@ -89,17 +89,17 @@ final class PeerEncryptionPoll {
      * encrypted prefixes are cluster-wide and change only once this list is empty; otherwise every leader change could
      * change them. So in a rolling update the old prefixes stay in effect until the last member has the new ones.
      */
-    List<String> dissenters(List<MemberAnswer> answers) {
-        return answers.stream()
-                .filter(member -> member.answer() != null && !agrees(member.answer()))
-                .map(MemberAnswer::name)
+    List<String> dissenters(List<MemberResponse> responses) {
+        return responses.stream()
+                .filter(member -> member.response() != null && !agrees(member.response()))
+                .map(MemberResponse::name)
                 .toList();
     }
 
-    private boolean agrees(PeerEncryptionResponse answer) {
-        return answer.getConfigured()
-                && sameAs(answer.getPrefixesList())
-                && answer.getPassKubernetes() == passKubernetes;
+    private boolean agrees(PeerEncryptionResponse response) {
+        return response.getConfigured()
+                && sameAs(response.getPrefixesList())
+                && response.getPassKubernetes() == passKubernetes;
     }
 
     /**
@@ -111,16 +111,16 @@ final class PeerEncryptionPoll {
      * time, in case it is just starting. It unwraps the new epoch when it returns, and fails requests for secrets with
      * UNAVAILABLE until then.
      */
-    boolean mayActivate(Keyring keyring, List<MemberAnswer> answers) {
+    boolean mayActivate(Keyring keyring, List<MemberResponse> responses) {
         int epoch = keyring.newest().number();
         String which = keyring.id() + "/" + epoch;
         if (!which.equals(waitingFor)) {
             waitingFor = which;
             sinceNanos = nanoClock.getAsLong();
         }
-        boolean patient = nanoClock.getAsLong() - sinceNanos < patienceNanos;
-        for (MemberAnswer member : answers) {
-            boolean waited = patient || member.self() || hasUnwrapped(member, keyring, keyring.activeEpoch());
+        boolean inGracePeriod = nanoClock.getAsLong() - sinceNanos < awaitUnreachableNanos;
+        for (MemberResponse member : responses) {
+            boolean waited = inGracePeriod || member.self() || hasUnwrapped(member, keyring, keyring.activeEpoch());
             if (!hasUnwrapped(member, keyring, epoch) && waited) {
                 return false;
             }
@@ -128,18 +128,18 @@ final class PeerEncryptionPoll {
         return true;
     }
 
-    private static boolean hasUnwrapped(MemberAnswer member, Keyring keyring, int epoch) {
-        PeerEncryptionResponse answer = member.answer();
-        return answer != null
-                && answer.getKeyringId().equals(idOf(keyring))
-                && answer.getUnwrappedEpochsList().contains(epoch);
+    private static boolean hasUnwrapped(MemberResponse member, Keyring keyring, int epoch) {
+        PeerEncryptionResponse response = member.response();
+        return response != null
+                && response.getKeyringId().equals(idOf(keyring))
+                && response.getUnwrappedEpochsList().contains(epoch);
     }
 
     /** Returns a human-readable reason for each member that delays the activation of the newest epoch. */
-    static List<String> obstaclesToActivation(Keyring keyring, List<MemberAnswer> answers) {
+    static List<String> obstaclesToActivation(Keyring keyring, List<MemberResponse> responses) {
         List<String> obstacles = new ArrayList<>();
-        for (MemberAnswer member : answers) {
-            if (member.answer() == null) {
+        for (MemberResponse member : responses) {
+            if (member.response() == null) {
                 obstacles.add(member.name() + " does not respond");
             } else if (!hasUnwrapped(member, keyring, keyring.newest().number())) {
                 obstacles.add(member.name() + " has not unwrapped it");
@@ -161,16 +161,16 @@ final class PeerEncryptionPoll {
      * Returns a human-readable reason for each member that may still need the {@link #retirementCandidate} epoch: it
      * has a log entry or a snapshot from before the re-encryption completed, or it did not respond.
      */
-    static List<String> obstaclesToRetirement(EncryptionState state, List<MemberAnswer> answers) {
+    static List<String> obstaclesToRetirement(EncryptionState state, List<MemberResponse> responses) {
         long completeIndex = state.getReencryption().getCompleteIndex();
         List<String> obstacles = new ArrayList<>();
-        for (MemberAnswer member : answers) {
-            PeerEncryptionResponse answer = member.answer();
-            if (answer == null) {
+        for (MemberResponse member : responses) {
+            PeerEncryptionResponse response = member.response();
+            if (response == null) {
                 obstacles.add(member.name() + " does not respond");
-            } else if (answer.getForgottenIndex() < completeIndex) {
-                obstacles.add(member.name() + " keeps entries from " + (answer.getForgottenIndex() + 1) + " on, up to "
-                        + completeIndex + " may need it");
+            } else if (response.getForgottenIndex() < completeIndex) {
+                obstacles.add(member.name() + " keeps entries from " + (response.getForgottenIndex() + 1)
+                        + " on, up to " + completeIndex + " may need it");
             }
         }
         return obstacles;

@@ -58,11 +58,11 @@ record SortByValue(RangeRequest original, RangeRequest request) {
         long limit = original.getLimit() > 0 ? original.getLimit() : Long.MAX_VALUE;
         int size = (int) Math.min(rows.size(), limit);
         RangeResponse.Builder sorted = response.toBuilder().clearKvs().setMore(size < rows.size());
-        rows.subList(0, size).forEach(row -> sorted.addKvs(shown(row)));
+        rows.subList(0, size).forEach(row -> sorted.addKvs(encode(row)));
         return sorted.build();
     }
 
-    private ByteString shown(KeyValueRow row) {
+    private ByteString encode(KeyValueRow row) {
         return original.getKeysOnly()
                 ? UnsafeByteOperations.unsafeWrap(row.withRoomForValue(0))
                 : UnsafeByteOperations.unsafeWrap(row.bytes, row.start, row.end - row.start);

@@ -72,7 +72,7 @@ final class TxnEncryption {
             if (op.hasRequestTxn() && dependsOnValues(op.getRequestTxn(), rules)) {
                 return true;
             }
-            if (op.hasRequestPut() && takesValueOver(op.getRequestPut(), rules)) {
+            if (op.hasRequestPut() && mustRewriteValue(op.getRequestPut(), rules)) {
                 return true;
             }
         }
@@ -88,7 +88,7 @@ final class TxnEncryption {
      * Whether an {@code ignore_value} put must write its value explicitly. During re-encryption it would otherwise copy
      * an old ciphertext to a new revision, which the re-encryption does not scan.
      */
-    static boolean takesValueOver(PutRequest put, EncryptionRules rules) {
+    static boolean mustRewriteValue(PutRequest put, EncryptionRules rules) {
         return put.getIgnoreValue() && rules.isReencrypting() && rules.mayBeEncrypted(put.getKey());
     }
 

@@ -75,7 +75,7 @@ final class KeyStoreKeyService implements KeyEncryptionService {
     @Override
     public WrappedKey wrap(byte[] secret, byte[] context) throws KeyServiceException {
         KeyEncryptionService.checkSizes(secret, context);
-        return limited(() -> {
+        return callWithTimeout(() -> {
             KeyStore store = opener.open();
             String label = currentLabel(store);
             return new WrappedKey(label, wrapping().wrap(aes(store, label), secret, context));
@@ -84,7 +84,7 @@ final class KeyStoreKeyService implements KeyEncryptionService {
 
     @Override
     public byte[] unwrap(WrappedKey wrapped, byte[] context) throws KeyServiceException {
-        return limited(() -> {
+        return callWithTimeout(() -> {
             KeyStore store = opener.open();
             if (number(wrapped.keyId()).isEmpty() || !store.isKeyEntry(wrapped.keyId())) {
                 throw new KeyServiceException(
@@ -107,7 +107,7 @@ final class KeyStoreKeyService implements KeyEncryptionService {
 
     @Override
     public KeyServiceStatus check() throws KeyServiceException {
-        return limited(() -> {
+        return callWithTimeout(() -> {
             KeyStore store = opener.open();
             String label = currentLabel(store);
             aes(store, label);
@@ -144,7 +144,7 @@ final class KeyStoreKeyService implements KeyEncryptionService {
         return key;
     }
 
-    private <T> T limited(Callable<T> call) throws KeyServiceException {
+    private <T> T callWithTimeout(Callable<T> call) throws KeyServiceException {
         if (closed) {
             throw new IllegalStateException("closed");
         }

@@ -90,13 +90,13 @@ final class TokenRenewal implements AutoCloseable {
 
     private boolean renew() throws KeyServiceException {
         status = "; its token is not renewed (no response)";
-        HttpResponse<byte[]> answer = client.post("auth/token/renew-self", EMPTY_OBJECT);
-        long granted = VaultJson.number(answer.body(), "/auth/lease_duration");
+        HttpResponse<byte[]> response = client.post("auth/token/renew-self", EMPTY_OBJECT);
+        long granted = VaultJson.number(response.body(), "/auth/lease_duration");
         // Wipe the response, because it contains the token.
-        Arrays.fill(answer.body(), (byte) 0);
-        if (answer.statusCode() != 200) {
-            status = "; its token is not renewed (status " + answer.statusCode() + ")";
-            warn("was not renewed (status " + answer.statusCode()
+        Arrays.fill(response.body(), (byte) 0);
+        if (response.statusCode() != 200) {
+            status = "; its token is not renewed (status " + response.statusCode() + ")";
+            warn("was not renewed (status " + response.statusCode()
                     + "): check that Vault is unsealed and the token is valid"
                     + " and renewable, or set renewToken: false");
             return false;

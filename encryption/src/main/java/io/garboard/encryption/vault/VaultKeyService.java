@@ -59,9 +59,9 @@ final class VaultKeyService implements KeyEncryptionService {
 
     @Override
     public byte[] unwrap(WrappedKey wrapped, byte[] context) throws KeyServiceException {
-        HttpResponse<byte[]> answer =
+        HttpResponse<byte[]> response =
                 call("decrypt", request(context).field("ciphertext", ciphertext(wrapped)), WRONG_KEY);
-        byte[] bound = VaultJson.bytes(answer.body(), "/data/plaintext");
+        byte[] bound = VaultJson.bytes(response.body(), "/data/plaintext");
         try {
             if (bound.length == 0) {
                 throw invalid("decrypt", "no plaintext");
@@ -69,7 +69,7 @@ final class VaultKeyService implements KeyEncryptionService {
             return ContextBinding.open(bound, context).orElseThrow(() -> notAuthentic(wrapped));
         } finally {
             Arrays.fill(bound, (byte) 0);
-            Arrays.fill(answer.body(), (byte) 0);
+            Arrays.fill(response.body(), (byte) 0);
         }
     }
 
@@ -103,8 +103,8 @@ final class VaultKeyService implements KeyEncryptionService {
         return bytes;
     }
 
-    private WrappedKey wrapped(HttpResponse<byte[]> answer) throws KeyServiceException {
-        String ciphertext = VaultJson.at(answer.body(), "/data/ciphertext").asText();
+    private WrappedKey wrapped(HttpResponse<byte[]> response) throws KeyServiceException {
+        String ciphertext = VaultJson.at(response.body(), "/data/ciphertext").asText();
         Matcher matcher = CIPHERTEXT.matcher(ciphertext);
         if (!matcher.matches() || ciphertext.length() > WrappedKey.BYTES_MAX) {
             throw invalid("encrypt or rewrap", "no ciphertext of the form vault:vN:BASE64");
@@ -134,34 +134,34 @@ final class VaultKeyService implements KeyEncryptionService {
         checkOpen();
         byte[] body = request.done();
         try {
-            return good(operation, client.post(mount + "/" + operation + "/" + keyName, body), onBadRequest);
+            return checkStatus(operation, client.post(mount + "/" + operation + "/" + keyName, body), onBadRequest);
         } finally {
             Arrays.fill(body, (byte) 0);
         }
     }
 
-    private HttpResponse<byte[]> good(
-            String operation, HttpResponse<byte[]> answer, KeyServiceException.Kind onBadRequest)
+    private HttpResponse<byte[]> checkStatus(
+            String operation, HttpResponse<byte[]> response, KeyServiceException.Kind onBadRequest)
             throws KeyServiceException {
         KeyServiceException.Kind kind =
-                switch (answer.statusCode()) {
+                switch (response.statusCode()) {
                     case 200 -> null;
                     case 400 -> onBadRequest;
                     case 401, 403, 404, 405 -> REFUSED;
                     case 412, 429, 472, 473 -> UNAVAILABLE;
-                    default -> answer.statusCode() >= 500 ? UNAVAILABLE : INVALID_ANSWER;
+                    default -> response.statusCode() >= 500 ? UNAVAILABLE : INVALID_ANSWER;
                 };
         if (kind == null) {
-            return answer;
+            return response;
         }
         throw new KeyServiceException(
                 kind,
                 client.name() + " responded to " + operation + " of key " + mount + "/" + keyName + " with status "
-                        + answer.statusCode() + errors(answer));
+                        + response.statusCode() + errors(response));
     }
 
-    static String errors(HttpResponse<byte[]> answer) {
-        String errors = String.join("; ", VaultJson.errors(answer.body())).replaceAll("\\p{Cntrl}+", " ");
+    static String errors(HttpResponse<byte[]> response) {
+        String errors = String.join("; ", VaultJson.errors(response.body())).replaceAll("\\p{Cntrl}+", " ");
         if (errors.isEmpty()) {
             return "";
         }
@@ -172,12 +172,12 @@ final class VaultKeyService implements KeyEncryptionService {
     public KeyServiceStatus check() throws KeyServiceException {
         checkOpen();
         String token = renewal == null ? "" : renewal.renewIfDue();
-        HttpResponse<byte[]> answer = good("reading", client.get(mount + "/keys/" + keyName), REFUSED);
-        long latest = VaultJson.number(answer.body(), "/data/latest_version");
+        HttpResponse<byte[]> response = checkStatus("reading", client.get(mount + "/keys/" + keyName), REFUSED);
+        long latest = VaultJson.number(response.body(), "/data/latest_version");
         if (latest < 1) {
             throw invalid("reading", "no latest_version");
         }
-        if (VaultJson.at(answer.body(), "/data/supports_encryption").equals(BooleanNode.FALSE)) {
+        if (VaultJson.at(response.body(), "/data/supports_encryption").equals(BooleanNode.FALSE)) {
             throw new KeyServiceException(
                     REFUSED, "key " + mount + "/" + keyName + " of " + client.name() + " does not encrypt");
         }

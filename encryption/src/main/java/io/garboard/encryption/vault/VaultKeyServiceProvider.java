@@ -37,8 +37,8 @@ public final class VaultKeyServiceProvider implements KeyEncryptionServiceProvid
 
     static final KeyServiceOption ROLE = KeyServiceOption.optional(
             "kubernetesRole", "", "Role of Vault's Kubernetes auth method to log in with; empty to use a token.");
-    static final KeyServiceOption AUTH_MOUNT =
-            KeyServiceOption.optional("kubernetesMount", "kubernetes", "Path of the Kubernetes auth method, below auth/.");
+    static final KeyServiceOption AUTH_MOUNT = KeyServiceOption.optional(
+            "kubernetesMount", "kubernetes", "Path of the Kubernetes auth method, below auth/.");
     static final KeyServiceOption ACCOUNT_TOKEN_FILE = KeyServiceOption.optional(
             "kubernetesTokenFile",
             "/etc/garboard/vault/token",

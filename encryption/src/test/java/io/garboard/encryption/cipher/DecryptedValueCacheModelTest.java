@@ -153,7 +153,7 @@ final class DecryptedValueCacheModelTest {
     }
 
     @Test
-    void answersAreThoseOfTheCipherAlone() throws Exception {
+    void cachedResultsMatchTheUncachedCipher() throws Exception {
         Seeds.each(getClass(), 150, random -> {
             int segmentBytes = 512 << random.nextInt(4);
             DecryptedValueCache opened = new DecryptedValueCache(

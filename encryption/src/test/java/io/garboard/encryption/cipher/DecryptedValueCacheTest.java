@@ -60,7 +60,7 @@ final class DecryptedValueCacheTest {
     }
 
     @Test
-    void equalValuesAreToldApart() throws Exception {
+    void equalPlaintextsAreCachedSeparately() throws Exception {
         byte[] one = encrypted("the same");
         byte[] other = encrypted("the same");
         read(one);
@@ -69,7 +69,7 @@ final class DecryptedValueCacheTest {
     }
 
     @Test
-    void theOldestGoFirstAndAreOverwritten() throws Exception {
+    void oldestValuesAreEvictedFirstAndOverwritten() throws Exception {
         List<byte[]> values = new ArrayList<>();
         for (int i = 0; i < 24; i++) {
             values.add(encrypted("value " + i + " " + "x".repeat(900)));
@@ -89,7 +89,7 @@ final class DecryptedValueCacheTest {
     }
 
     @Test
-    void whatIsTooLongIsNotKept() throws Exception {
+    void oversizedValueIsNotCached() throws Exception {
         byte[] fits = encrypted("f".repeat(SEGMENT_BYTES - 86 - KEY.length));
         byte[] tooLong = encrypted("t".repeat(SEGMENT_BYTES - 86 - KEY.length + 1));
         for (int i = 0; i < 2; i++) {
@@ -102,7 +102,7 @@ final class DecryptedValueCacheTest {
 
     /** With the value itself at hand, everything that it is known by is changed, a bit at a time. */
     @Test
-    void everyFlippedBitOfHeaderTagAndKeyMeetsTheCipher() throws Exception {
+    void flippedBitInHeaderTagOrKeyIsRefusedDespiteTheCache() throws Exception {
         byte[] value = encrypted("secret");
         int tagAt = value.length - EncryptedValue.TAG_BYTES;
         for (int bit = 0; bit < value.length * 8; bit++) {
@@ -124,7 +124,7 @@ final class DecryptedValueCacheTest {
     }
 
     @Test
-    void whoGoesThroughWhatIsStoredSeesTheDamage() throws Exception {
+    void uncachedDecryptorDetectsCorruptionOfCachedValue() throws Exception {
         byte[] value = encrypted("secret");
         read(value);
         value[EncryptedValue.CIPHERTEXT_OFFSET] ^= 1;
@@ -152,7 +152,7 @@ final class DecryptedValueCacheTest {
     }
 
     @Test
-    void goesOnWithKeysThatAreUnwrappedAgain() throws Exception {
+    void cacheStaysUsableAfterKeysAreWipedAndUnwrappedAgain() throws Exception {
         List<byte[]> values = new ArrayList<>();
         for (int i = 0; i < 30; i++) {
             values.add(encrypted("value " + i + "x".repeat(i * 20)));
@@ -187,7 +187,7 @@ final class DecryptedValueCacheTest {
     }
 
     @Test
-    void nothingIsKeptIfNothingIsToBe() throws Exception {
+    void zeroSizeDisablesTheCache() throws Exception {
         DecryptedValueCache off = DecryptedValueCache.ofMebibytes(0);
         ValueCipher plain = new ValueCipher(new SecureRandom(), null, off);
         byte[] value = encrypted("v");
@@ -218,7 +218,7 @@ final class DecryptedValueCacheTest {
     }
 
     @Test
-    void goesOnWithTheMemoryThatIsToBeHad() throws Exception {
+    void cacheKeepsWorkingWhenAllocationFails() throws Exception {
         for (int pieces = 0; pieces < 4; pieces++) {
             int available = pieces;
             AtomicInteger asked = new AtomicInteger();
@@ -244,7 +244,7 @@ final class DecryptedValueCacheTest {
 
     /** Readers of one set of values, whose key is wiped meanwhile or afterwards. What comes first does not matter. */
     @Test
-    void readersMeetTheRightValueOrAWipedKeyAndNothingIsLeft() throws Exception {
+    void concurrentReadersGetCorrectValueOrWipedKeyErrorAndCacheIsErased() throws Exception {
         ExecutorService threads = Executors.newFixedThreadPool(3);
         try {
             for (int round = 0; round < (Boolean.getBoolean("thorough") ? 30 : 3); round++) {

@@ -22,7 +22,7 @@ class SharedSaltTest {
     }
 
     @Test
-    void noMoreValuesHaveOneThanMay() {
+    void saltIsSharedByAtMostTheMaximumNumberOfValues() {
         Map<String, Integer> values = new ConcurrentHashMap<>();
         int all = SharedSalt.VALUES_MAX * 3 / 2;
         IntStream.range(0, all).parallel().forEach(i -> values.merge(next(), 1, Integer::sum));

@@ -37,7 +37,7 @@ final class ValueCipherTest {
     ValueCipherTest() throws Exception {}
 
     @Test
-    void everyValueComesBack() {
+    void everyValueRoundTrips() {
         Seeds.each(getClass(), 300, random -> {
             byte[] key = Seeds.bytes(random, random.nextInt(200));
             byte[] value = Seeds.bytes(random, size(random));
@@ -101,7 +101,7 @@ final class ValueCipherTest {
 
     /** One of many, by several ciphers and keyrings in turn: none takes the key of another one's salt. */
     @Test
-    void whoeverHasWrittenAValueEachReadsIt() throws Exception {
+    void anyCipherInstanceDecryptsValuesOfAnyOther() throws Exception {
         List<ValueCipher> ciphers = Stream.generate(() -> new ValueCipher(new SecureRandom()))
                 .limit(40)
                 .toList();
@@ -163,7 +163,7 @@ final class ValueCipherTest {
     }
 
     @Test
-    void movedToAnotherKeyItIsRefused() {
+    void valueMovedToAnotherKeyIsRefused() {
         Seeds.each(getClass(), 100, random -> {
             byte[] key = Seeds.bytes(random, 1 + random.nextInt(60));
             byte[] other = random.nextBoolean() ? Arrays.copyOf(key, random.nextInt(key.length)) : key.clone();
@@ -176,7 +176,7 @@ final class ValueCipherTest {
     }
 
     @Test
-    void movedToAnotherKeyringItIsRefused() throws Exception {
+    void valueMovedToAnotherKeyringIsRefused() throws Exception {
         byte[] encrypted = cipher.encrypt(keyring, KEY, "v".getBytes(UTF_8));
         assertThat(refused(Keyrings.open(), KEY, encrypted).kind()).isEqualTo(Kind.FOREIGN_KEYRING);
         // With the other keyring's id written over it, it is still not one of its values.
@@ -187,7 +187,7 @@ final class ValueCipherTest {
     }
 
     @Test
-    void movedToAnotherEpochItIsRefused() throws Exception {
+    void valueMovedToAnotherEpochIsRefused() throws Exception {
         Keyring two = Keyrings.create(service, 2);
         UnwrappedKeyring open = Keyrings.open(service, two);
         byte[] encrypted = cipher.encrypt(open, KEY, "v".getBytes(UTF_8));

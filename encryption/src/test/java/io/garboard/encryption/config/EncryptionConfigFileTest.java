@@ -76,7 +76,7 @@ final class EncryptionConfigFileTest {
     }
 
     @Test
-    void whatIsLeftOutHasItsDefault() throws Exception {
+    void omittedSettingsGetDefaults() throws Exception {
         EncryptionConfig config = parse(SERVICE);
         assertThat(config)
                 .isEqualTo(new EncryptionConfig(
@@ -123,7 +123,7 @@ final class EncryptionConfigFileTest {
     }
 
     @Test
-    void whatIsToBeDecryptedIsNotEncrypted() throws Exception {
+    void decryptSettingClearsTheEncryptedPrefixes() throws Exception {
         assertThat(parse(SERVICE + "prefixes: [/a]\ndecrypt: true").settings().prefixes())
                 .isEmpty();
         assertThat(parse(SERVICE + "prefixes: [/a]\ndecrypt: false").settings().prefixes())
@@ -170,7 +170,7 @@ final class EncryptionConfigFileTest {
                 "'{keyService: {provider: local, keyFile: /k, timeout: 0s}}'|timeout: '0s'",
                 "'{keyService: {provider: local, keyFile: /k}, keyService: {}}'|'keyService' is duplicated"
             })
-    void whatIsWrongIsSaid(String text, String says) {
+    void invalidConfigErrorNamesFileAndCause(String text, String says) {
         InvalidConfigException failure =
                 Assertions.catchThrowableOfType(InvalidConfigException.class, () -> parse(text));
         assertThat(failure).hasMessageStartingWith("test.yaml").hasMessageContaining(says);

@@ -46,12 +46,12 @@ final class KeyringEditorTest {
         FakeKeyService other = new FakeKeyService();
         other.rotateTo("other-kek");
         KeyringEditor otherEditor = new KeyringEditor("other", other, new SecureRandom(), () -> Keyrings.NOW);
-        Keyring moved = otherEditor.wrapAgain(open);
+        Keyring moved = otherEditor.rewrapFromMemory(open);
         assertThat(moved.inUse()).extracting(Keyring.Epoch::provider).containsOnly("other");
         UnwrappedKeyring reopened =
                 UnwrappedKeyring.unwrap(moved, UnwrappedKeyring.stillWrapped(moved), otherEditor::unwrap);
         assertThat(bytes(reopened, 1)).isEqualTo(bytes(open, 1));
-        assertThatThrownBy(() -> otherEditor.wrapAgain(UnwrappedKeyring.stillWrapped(keyring)))
+        assertThatThrownBy(() -> otherEditor.rewrapFromMemory(UnwrappedKeyring.stillWrapped(keyring)))
                 .hasMessageContaining("epoch 1 is not in memory");
     }
 
@@ -64,7 +64,7 @@ final class KeyringEditorTest {
     }
 
     @Test
-    void aWrappedSeedIsGoodForItsOwnPlaceOnly() throws Exception {
+    void wrappedSeedIsBoundToItsKeyringAndEpoch() throws Exception {
         Keyring keyring = Keyrings.create(service, 2);
         Keyring swapped = keyring.rewrapped(
                 "fake",
@@ -77,7 +77,7 @@ final class KeyringEditorTest {
     }
 
     @Test
-    void aSecretThatIsNoSeedIsAnInvalidAnswer() throws Exception {
+    void unwrappedSecretThatIsNotASeedIsAnInvalidResponse() throws Exception {
         Keyring keyring = Keyrings.create(service, 1);
         byte[] context = KeyringEditor.context(keyring.id(), 1);
         Keyring shortSeed = keyring.rewrapped("fake", Map.of(1, service.wrap(new byte[31], context)));
@@ -88,7 +88,7 @@ final class KeyringEditorTest {
     }
 
     @Test
-    void whatIsUnwrappedAlreadyIsNotAskedForAgain() throws Exception {
+    void unwrappedSeedsAreNotUnwrappedAgain() throws Exception {
         Keyring keyring = Keyrings.create(service, 2);
         UnwrappedKeyring open = Keyrings.open(service, keyring);
         Keyring more = editor.addEpoch(keyring);

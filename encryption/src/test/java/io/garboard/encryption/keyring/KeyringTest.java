@@ -60,7 +60,7 @@ final class KeyringTest {
     }
 
     @Test
-    void comesBackFromBytes() {
+    void keyringRoundTripsThroughBytes() {
         Seeds.each(getClass(), 50, random -> {
             Keyring keyring = random(random);
             byte[] bytes = keyring.toBytes();

@@ -47,11 +47,11 @@ final class KeyringUnwrapperTest {
     void saysThatThereIsNoKeyring() {
         assertThat(unwrapper.reason()).isEqualTo("there is no keyring yet");
         assertThat(isReady()).isFalse();
-        assertThat(unwrapper.serviceStatus().millisSinceAnswer()).isEmpty();
+        assertThat(unwrapper.serviceStatus().millisSinceSuccess()).isEmpty();
     }
 
     @Test
-    void acceptingAsksNobodyAndOneStepOpens() throws Exception {
+    void acceptCallsNoKeyServiceAndNextStepUnwraps() throws Exception {
         Keyring keyring = Keyrings.create(service, 2);
         int calls = service.calls().size();
         unwrapper.accept(keyring);
@@ -94,7 +94,7 @@ final class KeyringUnwrapperTest {
         long answered = now;
         while (now < answered + HOUR) {
             assertThat(cipher.decrypt(unwrapped(), KEY, value)).hasSize(1);
-            assertThat(unwrapper.serviceStatus().millisSinceAnswer()).hasValue(now - answered);
+            assertThat(unwrapper.serviceStatus().millisSinceSuccess()).hasValue(now - answered);
             now = Math.min(now + unwrapper.step(), answered + HOUR);
         }
         unwrapper.step();
@@ -112,7 +112,7 @@ final class KeyringUnwrapperTest {
 
     /** When the service is away for too long, when the epoch is retired, and when there is no keyring any more. */
     @Test
-    void whatWasDecryptedGoesWithTheKeys() throws Exception {
+    void cachedPlaintextIsWipedWithItsKeys() throws Exception {
         DecryptedValueCache opened = DecryptedValueCache.ofMebibytes(1);
         ValueCipher keeping = new ValueCipher(new SecureRandom(), null, opened);
         Keyring keyring = Keyrings.create(service, 1);
@@ -148,7 +148,7 @@ final class KeyringUnwrapperTest {
     }
 
     @Test
-    void anAnswerThatIsNotGoodDoesNotExtendTheTime() throws Exception {
+    void keyServiceErrorsDoNotExtendKeyLifetime() throws Exception {
         unwrapper.accept(Keyrings.create(service, 1));
         unwrapper.step();
         for (Kind kind : new Kind[] {Kind.REFUSED, Kind.INVALID_ANSWER}) {
@@ -160,7 +160,7 @@ final class KeyringUnwrapperTest {
     }
 
     @Test
-    void theStepBeforeTheTimeIsOverComesInTime() throws Exception {
+    void nextStepIsScheduledNoLaterThanKeyExpiry() throws Exception {
         KeyringUnwrapper brief =
                 new KeyringUnwrapper(editor, new KeyringUnwrapper.Settings(MINUTE, 1000, 10_000, 1500), () -> now);
         brief.accept(Keyrings.create(service, 1));
@@ -199,7 +199,7 @@ final class KeyringUnwrapperTest {
     }
 
     @Test
-    void aNewEpochDisturbsNobodyBeforeAndAfterItIsOpen() throws Exception {
+    void encryptionKeepsWorkingBeforeAndAfterNewEpochIsUnwrapped() throws Exception {
         Keyring one = Keyrings.create(service, 1);
         unwrapper.accept(one);
         unwrapper.step();

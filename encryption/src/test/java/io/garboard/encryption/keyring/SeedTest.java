@@ -36,7 +36,7 @@ final class SeedTest {
     }
 
     @Test
-    void whoWantsToKnowIsToldOnceItIsWiped() {
+    void wipeNotifiesEachListenerOnce() {
         Seed seed = Seed.takeOver(new byte[32]);
         List<String> told = new ArrayList<>();
         Runnable one = () -> told.add("one, wiped: " + seed.isWiped());
@@ -54,7 +54,7 @@ final class SeedTest {
     }
 
     @Test
-    void doesNotShowItself() {
+    void toStringHidesTheSeed() {
         assertThat(Seed.takeOver(new byte[] {65, 66, 67})).hasToString("Seed[3 bytes]");
     }
 

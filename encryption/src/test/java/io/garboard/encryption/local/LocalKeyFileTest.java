@@ -42,7 +42,7 @@ final class LocalKeyFileTest {
     }
 
     @Test
-    void isMadeForItsOwnerAloneAndLeavesNothingBeside() throws Exception {
+    void fileIsCreatedOwnerOnlyWithoutLeftovers() throws Exception {
         String id = file.create();
         assertThat(id).matches("k1-[0-9a-f]{8}");
         assertThat(Files.getPosixFilePermissions(path)).isEqualTo(PosixFilePermissions.fromString("rw-------"));
@@ -75,7 +75,7 @@ final class LocalKeyFileTest {
     }
 
     @Test
-    void isRefusedWhenOthersMayReadItWithTheCommandThatMendsIt() throws Exception {
+    void fileReadableByOthersIsRefusedWithTheCommandToFixIt() throws Exception {
         file.create();
         for (String mode : List.of("rw-r-----", "rw----r--", "rw--w----", "rwx------", "r--r--r--")) {
             Files.setPosixFilePermissions(path, PosixFilePermissions.fromString(mode));

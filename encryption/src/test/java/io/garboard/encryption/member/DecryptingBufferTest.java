@@ -189,7 +189,7 @@ class DecryptingBufferTest {
     }
 
     @Test
-    void a_short_answer_needs_no_buffer() {
+    void shortResponseNeedsNoBuffer() {
         stored.small = true;
         kv.range(INTERNAL, EVERYTHING, sent, outcome);
         assertThat(sent.isEmpty()).isTrue();
@@ -198,20 +198,20 @@ class DecryptingBufferTest {
     }
 
     @Test
-    void of_a_list_with_one_broken_value_nothing_is_sent() {
-        of_a_list_with_one_broken_value_nothing_is_sent(100, 1);
+    void listWithOneCorruptValueSendsNothing() {
+        listWithOneCorruptValueSendsNothing(100, 1);
     }
 
     @Test
-    void nor_is_it_if_only_the_ends_of_rows_are_looked_at_first() {
+    void listWithOneCorruptValueSendsNothingWhenRowsAreReadPartially() {
         stored.rows.set(120, encrypted(row("/secrets/120", 2_120), new byte[1_000], 1));
-        of_a_list_with_one_broken_value_nothing_is_sent(1_000, 3);
+        listWithOneCorruptValueSendsNothing(1_000, 3);
         current = secrets(keeping, "/secrets/");
-        of_a_list_with_one_broken_value_nothing_is_sent(1_000, 3);
+        listWithOneCorruptValueSendsNothing(1_000, 3);
     }
 
     /** At each place of the row in turn, the key and the revisions among them left out. */
-    private void of_a_list_with_one_broken_value_nothing_is_sent(int valueLength, int step) {
+    private void listWithOneCorruptValueSendsNothing(int valueLength, int step) {
         ByteString good = stored.rows.get(120);
         for (int fromEnd = 1; fromEnd <= valueLength + ValueCipher.OVERHEAD_BYTES; fromEnd += step) {
             byte[] broken = good.toByteArray();
@@ -227,7 +227,7 @@ class DecryptingBufferTest {
     }
 
     @Test
-    void what_is_told_of_a_broken_value_names_key_epoch_and_key_id() {
+    void corruptValueErrorNamesKeyEpochAndKeyId() {
         byte[] broken = stored.rows.get(120).toByteArray();
         broken[broken.length - 1] ^= 1;
         stored.rows.set(120, ByteString.copyFrom(broken));
@@ -241,7 +241,7 @@ class DecryptingBufferTest {
 
     /** Damaged so that it names an epoch later than any: no epoch is on its way that has stored a value already. */
     @Test
-    void an_epoch_that_there_never_was_is_not_waited_for() {
+    void unknownEpochIsNotAwaited() {
         keys.unwrapping = true;
         byte[] broken = stored.rows.get(120).toByteArray();
         int epochAt = broken.length - 100 - ValueCipher.OVERHEAD_BYTES + 9;
@@ -279,7 +279,7 @@ class DecryptingBufferTest {
     }
 
     @Test
-    void a_value_in_clear_where_none_may_be_is_not_sent() {
+    void plaintextUnderEncryptedPrefixIsNotSent() {
         stored.rows.set(
                 5,
                 row("/secrets/5", PLAIN_UNTIL + 1)
@@ -292,7 +292,7 @@ class DecryptingBufferTest {
     }
 
     @Test
-    void keys_that_are_away_are_an_error() {
+    void readFailsWhenDataKeysAreUnavailable() {
         keys.there = false;
         kv.range(INTERNAL, EVERYTHING, sent, outcome);
         assertThat(outcome.error).isEqualTo(EtcdError.KEYS_UNAVAILABLE);
@@ -314,7 +314,7 @@ class DecryptingBufferTest {
     }
 
     @Test
-    void is_read_once_more_if_the_rules_changed_meanwhile() throws Exception {
+    void rangeIsRereadIfEncryptionRulesChangedMeanwhile() throws Exception {
         ByteString later = encrypted(row("/pods/1", 3_000), new byte[] {1}, 1);
         stored.rows.add(0, later);
         stored.afterRows = () -> current = secrets("/secrets/", "/pods/");
@@ -335,7 +335,7 @@ class DecryptingBufferTest {
     }
 
     @Test
-    void a_row_that_is_none_is_an_error() {
+    void malformedRowIsAnError() {
         stored.rows.set(7, ByteString.copyFrom(new byte[] {0x0a, 0x7f, 1, 2}));
         kv.range(INTERNAL, EVERYTHING, sent, outcome);
         assertThat(outcome.error).isEqualTo(EtcdError.VALUE_UNREADABLE);

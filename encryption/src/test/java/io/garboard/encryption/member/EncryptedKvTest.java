@@ -89,7 +89,7 @@ class EncryptedKvTest {
     }
 
     @Test
-    void aRangeIsReadOnceMore() {
+    void rangeIsRereadWhenEncryptionIsEnabledMeanwhile() {
         Outcome<RangeResponse> outcome = new Outcome<>();
         kv.range(INTERNAL, RangeRequest.newBuilder().setKey(KEY).build(), outcome);
         turnOn();
@@ -102,7 +102,7 @@ class EncryptedKvTest {
     }
 
     @Test
-    void whatWasDeletedIsNotShownAsItIsStored() {
+    void deleteNeverReturnsCiphertextInPrevKvs() {
         Outcome<DeleteRangeResponse> outcome = new Outcome<>();
         kv.deleteRange(
                 INTERNAL,
@@ -116,7 +116,7 @@ class EncryptedKvTest {
     }
 
     @Test
-    void whatATransactionReadIsNotShownAsItIsStored() {
+    void transactionNeverReturnsCiphertext() {
         Outcome<TxnResponse> outcome = new Outcome<>();
         kv.txn(
                 INTERNAL,
@@ -137,7 +137,7 @@ class EncryptedKvTest {
     }
 
     @Test
-    void whatConcernsNoSecretIsAnsweredAtOnce() {
+    void rangeOutsideEncryptedPrefixesIsNotReread() {
         Outcome<RangeResponse> outcome = new Outcome<>();
         kv.range(
                 INTERNAL,
@@ -220,7 +220,7 @@ class EncryptedKvTest {
 
     /** Encryption may be turned on between the sending of a put and the answer to it. */
     @Test
-    void whatAPutReplacedIsNotShownAsItIsStored() {
+    void putNeverReturnsCiphertextInPrevKv() {
         Outcome<PutResponse> outcome = new Outcome<>();
         kv.put(INTERNAL, PutRequest.newBuilder().setKey(KEY).setPrevKv(true).build(), outcome);
         turnOn();

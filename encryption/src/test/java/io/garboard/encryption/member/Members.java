@@ -3,7 +3,7 @@ package io.garboard.encryption.member;
 import com.google.protobuf.ByteString;
 import io.garboard.core.cluster.ClusterMember;
 import io.garboard.core.peer.wire.PeerEncryptionResponse;
-import io.garboard.core.service.EncryptionService.MemberAnswer;
+import io.garboard.core.service.EncryptionService.MemberResponse;
 import io.garboard.encryption.keyring.Keyring;
 import io.garboard.spi.encryption.WrappedKey;
 import java.security.SecureRandom;
@@ -36,17 +36,17 @@ final class Members {
     }
 
     /** The member that asks. */
-    static MemberAnswer self(Consumer<PeerEncryptionResponse.Builder> answer) {
-        return new MemberAnswer(member("m1"), true, build(answer));
+    static MemberResponse self(Consumer<PeerEncryptionResponse.Builder> answer) {
+        return new MemberResponse(member("m1"), true, build(answer));
     }
 
-    static MemberAnswer other(String name, Consumer<PeerEncryptionResponse.Builder> answer) {
-        return new MemberAnswer(member(name), false, build(answer));
+    static MemberResponse other(String name, Consumer<PeerEncryptionResponse.Builder> answer) {
+        return new MemberResponse(member(name), false, build(answer));
     }
 
     /** One that gives no answer. */
-    static MemberAnswer silent(String name) {
-        return new MemberAnswer(member(name), false, null);
+    static MemberResponse silent(String name) {
+        return new MemberResponse(member(name), false, null);
     }
 
     private static ClusterMember member(String name) {

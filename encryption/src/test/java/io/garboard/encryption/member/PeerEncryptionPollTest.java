@@ -11,7 +11,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.garboard.core.command.EncryptionState;
 import io.garboard.core.command.Reencryption;
-import io.garboard.core.service.EncryptionService.MemberAnswer;
+import io.garboard.core.service.EncryptionService.MemberResponse;
 import io.garboard.encryption.config.EncryptionSettings;
 import io.garboard.encryption.keyring.Keyring;
 import java.time.Duration;
@@ -40,7 +40,7 @@ class PeerEncryptionPollTest {
         return new PeerEncryptionPoll(done -> done.accept(List.of()), settings, () -> nanos);
     }
 
-    private boolean mayActivate(MemberAnswer... members) {
+    private boolean mayActivate(MemberResponse... members) {
         return poll.mayActivate(keyring, List.of(members));
     }
 
@@ -56,8 +56,8 @@ class PeerEncryptionPollTest {
     }
 
     @Test
-    void a_member_that_would_lose_something_is_waited_for_as_long_as_it_takes() {
-        MemberAnswer behind = other("m2", open(keyring, 1));
+    void activationWaitsIndefinitelyForMemberWithOnlyOlderEpochs() {
+        MemberResponse behind = other("m2", open(keyring, 1));
 
         assertThat(mayActivate(self(open(keyring, 1, 2)), behind)).isFalse();
         pass(Duration.ofDays(1));
@@ -71,7 +71,7 @@ class PeerEncryptionPollTest {
 
     @Test
     void a_member_that_is_down_or_has_no_key_at_all_is_waited_for_a_while() {
-        MemberAnswer[] members = {
+        MemberResponse[] members = {
             self(open(keyring, 1, 2)),
             silent("m2"),
             other("m3", answer -> {}),
@@ -104,7 +104,7 @@ class PeerEncryptionPollTest {
     }
 
     @Test
-    void whoever_names_other_prefixes_or_none_at_all_dissents() {
+    void membersWithDifferentOrNoSettingsAreDissenters() {
         assertThat(poll.dissenters(List.of(
                         self(configured("/s/", "/t/")),
                         other("m2", configured("/t/", "/s/")),
@@ -123,13 +123,13 @@ class PeerEncryptionPollTest {
                 .addAllSecretPrefixes(MemberEncryption.bytes(List.of("/t/", "/s/")))
                 .addRequiredValueStarts(ByteString.copyFromUtf8("x"));
 
-        assertThat(poll.isInForce(state.build())).isTrue();
-        assertThat(poll.isInForce(EncryptionState.getDefaultInstance())).isFalse();
-        assertThat(poll.isInForce(state.addRequiredValueStarts(EncryptionRules.KUBERNETES_MARK)
+        assertThat(poll.isInEffect(state.build())).isTrue();
+        assertThat(poll.isInEffect(EncryptionState.getDefaultInstance())).isFalse();
+        assertThat(poll.isInEffect(state.addRequiredValueStarts(EncryptionRules.KUBERNETES_MARK)
                         .build()))
                 .as("what Kubernetes encrypted was passed through until now")
                 .isFalse();
-        assertThat(poll(false).isInForce(EncryptionState.getDefaultInstance())).isTrue();
+        assertThat(poll(false).isInEffect(EncryptionState.getDefaultInstance())).isTrue();
     }
 
     private static EncryptionState reencryption(boolean complete, long left) {
@@ -160,7 +160,7 @@ class PeerEncryptionPollTest {
     }
 
     @Test
-    void every_member_has_to_have_forgotten_it_first() {
+    void retirementWaitsUntilEveryMemberHasDroppedOldLogEntries() {
         assertThat(PeerEncryptionPoll.obstaclesToRetirement(
                         reencryption(true, 0), List.of(self(forgotten(100)), other("m2", forgotten(7_000)))))
                 .isEmpty();

@@ -1,14 +1,14 @@
 package io.garboard.encryption.member;
 
 import com.google.protobuf.ByteString;
-import io.garboard.core.row.AnswerBuffer;
+import io.garboard.core.row.ResponseBuffer;
 import io.garboard.etcd.wire.RangeResponse;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
 /** Gathers the rows of an answer, each in memory of just the size that was asked for. */
-final class SentRows implements AnswerBuffer {
+final class SentRows implements ResponseBuffer {
 
     private final List<ByteBuffer> rows = new ArrayList<>();
 

@@ -2,7 +2,7 @@ package io.garboard.encryption.member;
 
 import com.google.protobuf.ByteString;
 import io.garboard.core.error.EtcdError;
-import io.garboard.core.row.AnswerBuffer;
+import io.garboard.core.row.ResponseBuffer;
 import io.garboard.core.service.KvService;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.ResponseCallback;
@@ -54,7 +54,7 @@ final class StoredRows implements KvService {
     public void range(
             RequestContext context,
             RangeRequest request,
-            AnswerBuffer buffer,
+            ResponseBuffer buffer,
             ResponseCallback<RangeResponse> callback) {
         if (small) {
             range(context, request, callback);
@@ -82,7 +82,7 @@ final class StoredRows implements KvService {
         }
     }
 
-    private void putAll(AnswerBuffer buffer, List<ByteString> rows) {
+    private void putAll(ResponseBuffer buffer, List<ByteString> rows) {
         for (ByteString row : rows) {
             if (random.nextBoolean()) {
                 buffer.room(row.size()).put(row.asReadOnlyByteBuffer());
@@ -93,7 +93,7 @@ final class StoredRows implements KvService {
     }
 
     /** As an engine does that has the row among others, and uses its memory for something else afterwards. */
-    private void show(ByteString row, AnswerBuffer buffer) {
+    private void show(ByteString row, ResponseBuffer buffer) {
         byte[] around = new byte[row.size() + 100];
         random.nextBytes(around);
         int offset = random.nextInt(100);

@@ -68,7 +68,7 @@ public final class BoltFile implements Closeable {
 
     private void addBucket(byte[] key, ByteBuffer value, boolean isBucket) throws IOException {
         if (!isBucket) {
-            throw damaged("there is a row among the buckets");
+            throw corrupt("there is a row among the buckets");
         }
         long page = value.remaining() < Format.ROOT_BYTES ? -1 : value.getLong(value.position());
         ByteBuffer inline = null;
@@ -109,7 +109,7 @@ public final class BoltFile implements Closeable {
         }
         Walk walk = new Walk(this, (key, value, isBucket) -> {
             if (isBucket) {
-                throw damaged("there is a bucket in bucket " + bucket);
+                throw corrupt("there is a bucket in bucket " + bucket);
             }
             rows.row(key, value);
         });
@@ -124,12 +124,12 @@ public final class BoltFile implements Closeable {
     /** Reads a page and its overflow pages. Reuses {@code into} if it is large enough. */
     ByteBuffer page(long number, @Nullable ByteBuffer into) throws IOException {
         if (number < 2 || number >= pages) {
-            throw damaged("page " + number + " is out of range; the page count is " + pages);
+            throw corrupt("page " + number + " is out of range; the page count is " + pages);
         }
         ByteBuffer page = read(number, 1, into);
         long spanned = 1 + Integer.toUnsignedLong(page.getInt(Format.OVERFLOW_AT));
         if (page.getLong(0) != number || number + spanned > pages || spanned * pageBytes > Integer.MAX_VALUE) {
-            throw damaged("page " + number + " has a corrupt header");
+            throw corrupt("page " + number + " has a corrupt header");
         }
         return spanned == 1 ? page : read(number, (int) spanned, page);
     }
@@ -147,7 +147,7 @@ public final class BoltFile implements Closeable {
             readFully(channel, page, number * pageBytes);
         }
         if (page.hasRemaining()) {
-            throw damaged("it ends before page " + (number + count) + ": it is truncated");
+            throw corrupt("it ends before page " + (number + count) + ": it is truncated");
         }
         return page.flip();
     }
@@ -173,11 +173,11 @@ public final class BoltFile implements Closeable {
         }
     }
 
-    BoltFormatException damaged(String what) {
-        return damaged(path, what);
+    BoltFormatException corrupt(String what) {
+        return corrupt(path, what);
     }
 
-    private static BoltFormatException damaged(Path path, String what) {
+    private static BoltFormatException corrupt(Path path, String what) {
         return new BoltFormatException(path + " is corrupt: " + what);
     }
 
@@ -201,7 +201,7 @@ public final class BoltFile implements Closeable {
                 throw new BoltFormatException(path + " is not a bbolt database, or its meta pages are corrupt");
             }
             if (newer.pages * newer.pageBytes > channel.size()) {
-                throw damaged(
+                throw corrupt(
                         path,
                         "it has " + channel.size() + " of " + newer.pages * newer.pageBytes
                                 + " bytes: it is truncated");

@@ -108,7 +108,7 @@ public final class BoltWriter {
         if (Arrays.compareUnsigned(key, lastKey) <= 0) {
             throw new IllegalArgumentException("a key in bucket " + bucket + " does not follow the one before it");
         }
-        if (!leaf.takes(key.length, valueBytes)) {
+        if (!leaf.accepts(key.length, valueBytes)) {
             endLeaf();
         }
         lastKey = key;
@@ -125,7 +125,7 @@ public final class BoltWriter {
             branches.add(new PageBuilder(false));
         }
         PageBuilder branch = branches.get(level);
-        if (!branch.takes(key.length, 0)) {
+        if (!branch.accepts(key.length, 0)) {
             byte[] firstKey = branch.firstKey();
             addTo(level + 1, firstKey, emit(branch));
         }
@@ -158,12 +158,12 @@ public final class BoltWriter {
         }
         endLeaf();
         buckets.addRow(name, Format.ROOT_BYTES, Format.BUCKET)
-                .put(PageBuilder.blank(Format.ROOT_BYTES).putLong(0, topOf(0)));
+                .put(PageBuilder.blank(Format.ROOT_BYTES).putLong(0, finishBranches(0)));
         branches.clear();
     }
 
     /** Writes the unfinished branch pages from this level up, and returns the number of the root page. */
-    private long topOf(int level) throws IOException {
+    private long finishBranches(int level) throws IOException {
         PageBuilder branch = branches.get(level);
         boolean isTop = level == branches.size() - 1;
         if (isTop && branch.count() == 1) {
@@ -175,7 +175,7 @@ public final class BoltWriter {
             return page;
         }
         addTo(level + 1, firstKey, page);
-        return topOf(level + 1);
+        return finishBranches(level + 1);
     }
 
     /**

@@ -17,7 +17,7 @@ final class PageBuilder {
     private int contentBytes;
     private int[] keyBytes = new int[64];
     /** For each entry, the value's size in a leaf, or the child's page number in a branch. */
-    private long[] rest = new long[64];
+    private long[] valueSizeOrChild = new long[64];
 
     private int[] flags = new int[64];
     private int count;
@@ -37,7 +37,7 @@ final class PageBuilder {
 
     /** Returns the page number of a branch's first child. */
     long firstChild() {
-        return rest[0];
+        return valueSizeOrChild[0];
     }
 
     byte[] firstKey() {
@@ -49,7 +49,7 @@ final class PageBuilder {
      * since one of just over 4 KiB would leave half of its two pages empty. A huge row is exempt: it wastes little
      * space alone, and readers then need less memory.
      */
-    boolean takes(int keyLength, int valueBytes) {
+    boolean accepts(int keyLength, int valueBytes) {
         return count == 0
                 || (leaf && count == 1 && pages() < HUGE_ROW_PAGES)
                 || sizeBytes(count + 1, contentBytes + keyLength + (long) valueBytes)
@@ -70,10 +70,10 @@ final class PageBuilder {
         return content.limit(contentBytes).position(contentBytes - valueBytes);
     }
 
-    private void add(byte[] key, int valueBytes, long restOfEntry, int entryFlags) {
+    private void add(byte[] key, int valueBytes, long sizeOrChild, int entryFlags) {
         if (count == keyBytes.length) {
             keyBytes = Arrays.copyOf(keyBytes, 2 * count);
-            rest = Arrays.copyOf(rest, 2 * count);
+            valueSizeOrChild = Arrays.copyOf(valueSizeOrChild, 2 * count);
             flags = Arrays.copyOf(flags, 2 * count);
         }
         if (count == 0) {
@@ -88,7 +88,7 @@ final class PageBuilder {
         content.clear().put(contentBytes, key);
         contentBytes = end;
         keyBytes[count] = key.length;
-        rest[count] = restOfEntry;
+        valueSizeOrChild[count] = sizeOrChild;
         flags[count] = entryFlags;
         count++;
     }
@@ -105,15 +105,15 @@ final class PageBuilder {
                 .putShort((short) (leaf ? Format.LEAF : Format.BRANCH))
                 .putShort((short) count)
                 .putInt(pages() - 1);
-        int place = count * Format.ENTRY_BYTES;
+        int keyOffset = count * Format.ENTRY_BYTES;
         for (int i = 0; i < count; i++) {
             if (leaf) {
-                target.putInt(flags[i]).putInt(place).putInt(keyBytes[i]).putInt((int) rest[i]);
-                place += (int) rest[i];
+                target.putInt(flags[i]).putInt(keyOffset).putInt(keyBytes[i]).putInt((int) valueSizeOrChild[i]);
+                keyOffset += (int) valueSizeOrChild[i];
             } else {
-                target.putInt(place).putInt(keyBytes[i]).putLong(rest[i]);
+                target.putInt(keyOffset).putInt(keyBytes[i]).putLong(valueSizeOrChild[i]);
             }
-            place += keyBytes[i] - Format.ENTRY_BYTES;
+            keyOffset += keyBytes[i] - Format.ENTRY_BYTES;
         }
         target.put(content.limit(contentBytes).position(0));
         target.position(start + pages() * BoltWriter.PAGE_BYTES);

@@ -28,7 +28,7 @@ final class Walk {
 
     private byte @Nullable [] lastKey;
     /** Whether the last key came from a branch page, so that the child page's first key may equal it. */
-    private boolean isBound;
+    private boolean lastKeyIsFromBranch;
 
     Walk(BoltFile file, Entries entries) {
         this.file = file;
@@ -41,7 +41,7 @@ final class Walk {
 
     private void walk(long number, int depth) throws IOException {
         if (depth == DEPTH_MAX) {
-            throw file.damaged("page " + number + " is nested too deeply");
+            throw file.corrupt("page " + number + " is nested too deeply");
         }
         if (depth == pages.size()) {
             pages.add(null);
@@ -54,24 +54,24 @@ final class Walk {
         } else if (flags == Format.BRANCH) {
             branch(page, number, depth);
         } else {
-            throw file.damaged("page " + number + " is neither a leaf nor a branch");
+            throw file.corrupt("page " + number + " is neither a leaf nor a branch");
         }
     }
 
     private void branch(ByteBuffer page, long number, int depth) throws IOException {
         int count = count(page, number);
         for (int i = 0; i < count; i++) {
-            follow(branchKey(page, number, i), i == 0, number);
-            isBound = true;
+            checkOrder(branchKey(page, number, i), i == 0, number);
+            lastKeyIsFromBranch = true;
             walk(page.getLong(entryAt(i) + 8), depth + 1);
         }
     }
 
     /** Checks that the key is in order after the last key, and records it as the new last key. */
-    private void follow(byte[] key, boolean isFirst, long number) throws IOException {
+    private void checkOrder(byte[] key, boolean isFirst, long number) throws IOException {
         int order = lastKey == null ? 1 : Arrays.compareUnsigned(key, lastKey);
-        if (order < 0 || (order == 0 && !(isBound && isFirst))) {
-            throw file.damaged("page " + number + " has keys that are out of order");
+        if (order < 0 || (order == 0 && !(lastKeyIsFromBranch && isFirst))) {
+            throw file.corrupt("page " + number + " has keys that are out of order");
         }
         lastKey = key;
     }
@@ -88,7 +88,7 @@ final class Walk {
     private int count(ByteBuffer page, long number) throws IOException {
         int count = Short.toUnsignedInt(page.getShort(Format.COUNT_AT));
         if (entryAt(count) > page.limit()) {
-            throw file.damaged("page " + number + " has more entries than fit");
+            throw file.corrupt("page " + number + " has more entries than fit");
         }
         return count;
     }
@@ -96,7 +96,7 @@ final class Walk {
     /** Passes a leaf's entries to the callback. The leaf may be that of an inline bucket. */
     void leaf(ByteBuffer page, long number) throws IOException {
         if (page.limit() < Format.PAGE_HEADER_BYTES || page.getShort(Format.FLAGS_AT) != Format.LEAF) {
-            throw file.damaged("an inline bucket is not a leaf page");
+            throw file.corrupt("an inline bucket is not a leaf page");
         }
         int count = count(page, number);
         for (int i = 0; i < count; i++) {
@@ -104,12 +104,12 @@ final class Walk {
             long keyAt = at + Integer.toUnsignedLong(page.getInt(at + 4));
             int keyBytes = page.getInt(at + 8);
             byte[] key = bytes(page, number, keyAt, keyBytes);
-            follow(key, i == 0, number);
-            isBound = false;
+            checkOrder(key, i == 0, number);
+            lastKeyIsFromBranch = false;
             int valueAt = (int) keyAt + keyBytes;
             int valueBytes = page.getInt(at + 12);
             if (valueBytes < 0 || valueBytes > page.limit() - valueAt) {
-                throw file.damaged("page " + number + " has a value that is out of bounds");
+                throw file.corrupt("page " + number + " has a value that is out of bounds");
             }
             int limit = page.limit();
             page.limit(valueAt + valueBytes).position(valueAt);
@@ -120,7 +120,7 @@ final class Walk {
 
     private byte[] bytes(ByteBuffer page, long number, long at, int length) throws IOException {
         if (length <= 0 || at > page.limit() || length > page.limit() - at) {
-            throw file.damaged("page " + number + " has a key that is out of bounds");
+            throw file.corrupt("page " + number + " has a key that is out of bounds");
         }
         byte[] bytes = new byte[length];
         page.get((int) at, bytes);

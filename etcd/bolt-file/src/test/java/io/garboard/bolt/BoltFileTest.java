@@ -113,7 +113,7 @@ class BoltFileTest {
     }
 
     @Test
-    void whatIsWrittenIsReadBack() throws IOException {
+    void contentRoundTrips() throws IOException {
         for (long seed = firstSeed; seed < firstSeed + ROUNDS; seed++) {
             Map<String, Map<String, String>> content = draw(new SplittableRandom(seed));
             assertThat(read(write(content))).as("-Dseed=%s", seed).isEqualTo(content);
@@ -168,7 +168,7 @@ class BoltFileTest {
     }
 
     @Test
-    void aFileOfSomethingElseIsSaidToBeNone() throws IOException {
+    void fileOfAnotherFormatIsRefused() throws IOException {
         Path path = Files.write(directory.resolve("notes"), new byte[10_000]);
         assertThatThrownBy(() -> BoltFile.open(path)).hasMessageContaining("is not a bbolt database");
     }

@@ -21,12 +21,12 @@ final class ListenUrlTest {
                 "unix:///run/etcd.sock",
                 "unixs://etcd:1",
             })
-    void whatIsReadIsWhatIsWritten(String url) {
+    void urlRoundTripsThroughParseAndToString(String url) {
         assertThat(ListenUrl.parse(url)).hasToString(url);
     }
 
     @Test
-    void partsAreTold() {
+    void parseExtractsSchemeHostPortAndPath() {
         assertThat(ListenUrl.parse("https://[::]:2379")).isEqualTo(new ListenUrl(Scheme.HTTPS, "::", 2379, ""));
         assertThat(ListenUrl.parse("unixs:///a/b")).isEqualTo(new ListenUrl(Scheme.UNIXS, "", 0, "/a/b"));
         assertThat(Scheme.UNIXS.isTls()).isTrue();

@@ -23,7 +23,7 @@ class SpellingsTest {
                 "2026-12-17T12:00:00,000000000+00:00",
                 "2026-12-17 12:00:00 UTC"
             })
-    void aTime(String text) {
+    void parsesValidTimes(String text) {
         assertThat(Times.parse(text)).contains(Instant.parse("2026-12-17T12:00:00Z"));
     }
 
@@ -38,30 +38,30 @@ class SpellingsTest {
                 "12/11/2026 12:00Z",
                 "1797508800"
             })
-    void noTime(String text) {
+    void rejectsInvalidTimes(String text) {
         assertThat(Times.parse(text)).isEmpty();
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"20", "0000000020", " 20\n", "+20", "2_0", "2e+01", "0x14", "0o24", "0b10100"})
-    void aRevision(String text) {
+    void parsesValidRevisions(String text) {
         assertThat(Revisions.parse(text)).hasValue(20);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"", "-1", "2.5", "20.000", "20,000", "20k", "99999999999999999999", "1e999999999"})
-    void noRevision(String text) {
+    void rejectsInvalidRevisions(String text) {
         assertThat(Revisions.parse(text)).isEmpty();
     }
 
     @Test
-    void aList() {
+    void parsesValidLists() {
         assertThat(CommaLists.parse(" a b,\n/c,,[::1]:2379,[::1]")).containsExactly("a b", "/c", "[::1]:2379", "[::1]");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"/a /b", "a\nb", "[/a, /b]", "[\"a\"]"})
-    void noList(String text) {
+    void rejectsInvalidLists(String text) {
         assertThatIllegalArgumentException().isThrownBy(() -> CommaLists.parse(text));
     }
 }

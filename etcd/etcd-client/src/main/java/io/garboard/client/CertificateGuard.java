@@ -17,7 +17,7 @@ import java.util.regex.Pattern;
 final class CertificateGuard {
 
     /** A placeholder token, which etcd ignores while authentication is off and rejects once it is on. */
-    static final String NOBODY = "garboard-proxy-client-without-identity";
+    static final String PLACEHOLDER_TOKEN = "garboard-proxy-client-without-identity";
 
     private static final Pattern VERSION_3 = Pattern.compile("3\\.(\\d)\\.(\\d{1,3}).*");
 
@@ -34,20 +34,20 @@ final class CertificateGuard {
         }
     }
 
-    /** Guards a call if needed. {@code shownName} is the common name of the connection's certificate, or empty. */
-    Opening apply(Opening opening, String shownName) {
+    /** Guards a call if needed. {@code certificateName} is the common name of the connection's certificate, or empty. */
+    Opening apply(Opening opening, String certificateName) {
         String client = opening.client();
         boolean hasToken = opening.token() != null && !opening.token().isEmpty();
-        if (client == null || shownName.isEmpty() || shownName.equals(client) || hasToken) {
+        if (client == null || certificateName.isEmpty() || certificateName.equals(client) || hasToken) {
             return opening;
         }
         // Only an older etcd gets the gateway header: etcd logs a warning each time, and earlier Garboards ignore it.
-        return rejectsAnyToken ? opening.guarded(null, true) : opening.guarded(NOBODY, false);
+        return rejectsAnyToken ? opening.guarded(null, true) : opening.guarded(PLACEHOLDER_TOKEN, false);
     }
 
     /** Reports the rejection of the placeholder token as "permission denied", since the client sent no token. */
     static Status translate(Opening sent, Status status) {
-        return NOBODY.equals(sent.token())
+        return PLACEHOLDER_TOKEN.equals(sent.token())
                         && String.valueOf(status.getDescription()).endsWith(": invalid auth token")
                 ? Status.PERMISSION_DENIED.withDescription(EtcdError.PERMISSION_DENIED.text())
                 : status;

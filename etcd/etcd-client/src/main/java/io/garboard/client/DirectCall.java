@@ -41,7 +41,7 @@ final class DirectCall implements UpstreamCall {
     private int messageBytes;
     private int leftBytes;
     /** Bytes received but not yet returned to the HTTP/2 flow-control window. */
-    private int owedBytes;
+    private int unconsumedBytes;
 
     private boolean widened;
     private boolean ended;
@@ -89,11 +89,11 @@ final class DirectCall implements UpstreamCall {
     }
 
     @Override
-    public void roomAgain() {
-        if (!ended && owedBytes > 0 && listener.hasRoom()) {
-            int bytes = owedBytes;
-            owedBytes = 0;
-            connection.giveBack(stream, bytes);
+    public void resumeReading() {
+        if (!ended && unconsumedBytes > 0 && listener.hasRoom()) {
+            int bytes = unconsumedBytes;
+            unconsumedBytes = 0;
+            connection.returnToWindow(stream, bytes);
         }
     }
 
@@ -109,13 +109,13 @@ final class DirectCall implements UpstreamCall {
             widened = true;
             connection.widen(stream);
         }
-        owedBytes += bytes;
+        unconsumedBytes += bytes;
         if (!ended && !listener.hasRoom()) {
             return 0;
         }
         // Also return the bytes withheld earlier, because the listener will not signal again that it has room.
-        int given = owedBytes;
-        owedBytes = 0;
+        int given = unconsumedBytes;
+        unconsumedBytes = 0;
         return given;
     }
 

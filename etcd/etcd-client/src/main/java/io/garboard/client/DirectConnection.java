@@ -144,7 +144,7 @@ final class DirectConnection implements UpstreamConnection {
         if (tls != null) {
             socket.pipeline().addLast(tls.newHandler(socket.alloc(), url.host(), url.port()));
         }
-        socket.pipeline().addLast(handler, new Ends());
+        socket.pipeline().addLast(handler, new CloseHandler());
         socket.flush();
     }
 
@@ -184,7 +184,7 @@ final class DirectConnection implements UpstreamConnection {
     public void call(Opening opening, UpstreamCall.Listener listener, Consumer<UpstreamCall> opened) {
         ChannelHandlerContext current = context;
         if (closed) {
-            listener.ended(lost(), true);
+            listener.ended(disconnected(), true);
         } else if (current == null) {
             waiting.add(new Waiting(opening, listener, opened));
         } else {
@@ -201,7 +201,7 @@ final class DirectConnection implements UpstreamConnection {
         if (stream < 0) {
             // The stream IDs are exhausted, so the next call gets a new connection.
             close("the connection has run out of stream IDs");
-            listener.ended(lost(), true);
+            listener.ended(disconnected(), true);
             return;
         }
         DirectCall call = new DirectCall(this, stream, opening, listener);
@@ -210,7 +210,7 @@ final class DirectConnection implements UpstreamConnection {
                 .writeHeaders(current, stream, headers(opening), 0, false, current.newPromise())
                 .addListener(written -> {
                     if (!written.isSuccess()) {
-                        end(stream, lost(), true);
+                        end(stream, disconnected(), true);
                     }
                 });
         if (!calls.containsKey(stream)) {
@@ -311,7 +311,7 @@ final class DirectConnection implements UpstreamConnection {
     }
 
     /** Returns consumed bytes to the stream's flow-control window, so that the server may send more. */
-    void giveBack(int stream, int bytes) {
+    void returnToWindow(int stream, int bytes) {
         Http2Stream open = http2.stream(stream);
         if (open != null) {
             try {
@@ -327,10 +327,10 @@ final class DirectConnection implements UpstreamConnection {
     @Override
     public void endStreams(String why) {
         Status status = Status.UNAVAILABLE.withDescription(why);
-        List<Waiting> never =
+        List<Waiting> unstarted =
                 waiting.stream().filter(one -> !one.opening.last()).toList();
-        waiting.removeAll(never);
-        never.forEach(one -> one.listener.ended(status, false));
+        waiting.removeAll(unstarted);
+        unstarted.forEach(one -> one.listener.ended(status, false));
         for (DirectCall call : List.copyOf(calls.values())) {
             if (!call.hasOneRequest()) {
                 call.fail(status);
@@ -358,7 +358,7 @@ final class DirectConnection implements UpstreamConnection {
         }
     }
 
-    private Status lost() {
+    private Status disconnected() {
         return Status.UNAVAILABLE.withDescription(closeReason);
     }
 
@@ -368,21 +368,21 @@ final class DirectConnection implements UpstreamConnection {
             closed = true;
             closeReason = why;
         }
-        List<Waiting> never = List.copyOf(waiting);
+        List<Waiting> unstarted = List.copyOf(waiting);
         waiting.clear();
-        never.forEach(one -> one.listener.ended(lost(), true));
+        unstarted.forEach(one -> one.listener.ended(disconnected(), true));
         closeSocket();
     }
 
-    private void closedByOther() {
+    private void onChannelClosed() {
         close(closeReason);
-        List<DirectCall> lost = List.copyOf(calls.values());
+        List<DirectCall> disconnected = List.copyOf(calls.values());
         calls.clear();
-        lost.forEach(call -> call.end(lost(), false));
+        disconnected.forEach(call -> call.end(disconnected(), false));
     }
 
     /** Handles the channel's exceptions and its closure. */
-    private final class Ends extends ChannelInboundHandlerAdapter {
+    private final class CloseHandler extends ChannelInboundHandlerAdapter {
 
         @Override
         public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
@@ -391,7 +391,7 @@ final class DirectConnection implements UpstreamConnection {
 
         @Override
         public void channelInactive(ChannelHandlerContext ctx) {
-            closedByOther();
+            onChannelClosed();
         }
     }
 
@@ -454,14 +454,14 @@ final class DirectConnection implements UpstreamConnection {
             closeReason = "the upstream is closing the connection";
             List<Integer> unseen = new ArrayList<>();
             calls.keySet().stream().filter(stream -> stream > lastStreamId).forEach(unseen::add);
-            unseen.forEach(stream -> end(stream, lost(), true));
+            unseen.forEach(stream -> end(stream, disconnected(), true));
             closeIfDone();
             var unused = loop.schedule(() -> close(closeReason), DRAIN_SECONDS, TimeUnit.SECONDS);
         }
 
         @Override
         public void onStreamClosed(Http2Stream stream) {
-            end(stream.id(), lost(), false);
+            end(stream.id(), disconnected(), false);
         }
     }
 }

@@ -26,10 +26,10 @@ final class Fragments {
     private static final long EVENT_OVERHEAD_BYTES = 48;
 
     /** The {@code fragment} flag of each create request that has no response yet, oldest first. */
-    private final List<Boolean> asked = new ArrayList<>();
+    private final List<Boolean> pendingFragmentFlags = new ArrayList<>();
 
     /** The ids of the watchers that asked for fragments, and so receive them unchanged. */
-    private final Set<Long> passed = new HashSet<>();
+    private final Set<Long> passThroughIds = new HashSet<>();
 
     /** By watch id, the events of the previous fragment's last revision, which the next fragment may continue. */
     private final Map<Long, List<ByteString>> held = new HashMap<>();
@@ -53,26 +53,26 @@ final class Fragments {
     }
 
     synchronized void created(WatchCreateRequest request) {
-        asked.add(request.getFragment());
+        pendingFragmentFlags.add(request.getFragment());
     }
 
-    private synchronized boolean nextAsked() {
-        return !asked.isEmpty() && asked.remove(0);
+    private synchronized boolean nextFragmentFlag() {
+        return !pendingFragmentFlags.isEmpty() && pendingFragmentFlags.remove(0);
     }
 
     /** Returns the response to send to the client, or null if all its events must wait for the next fragment. */
     @Nullable
     WatchResponse next(WatchResponse response) throws InvalidProtocolBufferException {
         long id = response.getWatchId();
-        if (response.getCreated() && nextAsked()) {
-            passed.add(id);
+        if (response.getCreated() && nextFragmentFlag()) {
+            passThroughIds.add(id);
         }
         if (response.getCanceled()) {
-            passed.remove(id);
+            passThroughIds.remove(id);
         }
         List<ByteString> before = held.remove(id);
         heldBytes -= before == null ? 0 : sizeBytes(before);
-        if (passed.contains(id) || (before == null && !response.getFragment())) {
+        if (passThroughIds.contains(id) || (before == null && !response.getFragment())) {
             return response;
         }
         List<ByteString> events = new ArrayList<>(before == null ? List.of() : before);

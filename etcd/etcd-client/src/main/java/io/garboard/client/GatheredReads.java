@@ -27,7 +27,7 @@ final class GatheredReads {
     private volatile int groupMax = 100;
 
     /** The most batches in flight per event loop. With two, one is assembled while the upstream reads the other. */
-    private static final int GROUPS_UNDER_WAY = 2;
+    private static final int IN_FLIGHT_MAX = 2;
 
     private final UpstreamKv kv;
     private final FastThreadLocal<Group> groups = new FastThreadLocal<>() {
@@ -68,7 +68,7 @@ final class GatheredReads {
     private final class Group {
 
         private final Queue<Read> waiting = new ArrayDeque<>();
-        private int underWay;
+        private int inFlight;
 
         void add(Read read) {
             waiting.add(read);
@@ -76,14 +76,14 @@ final class GatheredReads {
         }
 
         private void sendIfFree() {
-            while (underWay < GROUPS_UNDER_WAY && !waiting.isEmpty()) {
-                underWay++;
+            while (inFlight < IN_FLIGHT_MAX && !waiting.isEmpty()) {
+                inFlight++;
                 send();
             }
         }
 
         private void ended() {
-            underWay--;
+            inFlight--;
             sendIfFree();
         }
 
@@ -91,7 +91,7 @@ final class GatheredReads {
             Read first = waiting.remove();
             Read next = waiting.peek();
             if (next == null || !next.isOfSameUser(first)) {
-                kv.readAlone(first.context, first.request, new Ended<>(first.callback));
+                kv.readAlone(first.context, first.request, new SingleReadCallback<>(first.callback));
                 return;
             }
             List<Read> reads = new ArrayList<>();
@@ -104,7 +104,7 @@ final class GatheredReads {
                 next = waiting.peek();
             }
             RequestContext together = first.context.detached();
-            kv.readTogether(together, txn.build(), new Together(reads));
+            kv.readTogether(together, txn.build(), new BatchCallback(reads));
         }
 
         private static RequestOp read(Read read) {
@@ -112,11 +112,11 @@ final class GatheredReads {
         }
 
         /** The callback of an unbatched read: sends the next queued reads, then forwards the outcome. */
-        private final class Ended<T> implements ResponseCallback<T> {
+        private final class SingleReadCallback<T> implements ResponseCallback<T> {
 
             private final ResponseCallback<T> callback;
 
-            Ended(ResponseCallback<T> callback) {
+            SingleReadCallback(ResponseCallback<T> callback) {
                 this.callback = callback;
             }
 
@@ -139,11 +139,11 @@ final class GatheredReads {
             }
         }
 
-        private final class Together implements ResponseCallback<TxnResponse> {
+        private final class BatchCallback implements ResponseCallback<TxnResponse> {
 
             private final List<Read> reads;
 
-            Together(List<Read> reads) {
+            BatchCallback(List<Read> reads) {
                 this.reads = reads;
             }
 
@@ -170,7 +170,7 @@ final class GatheredReads {
                     groupMax = Math.max(1, groupMax / 2);
                 }
                 switch (error.code()) {
-                    case PERMISSION_DENIED, INVALID_ARGUMENT, RESOURCE_EXHAUSTED -> alone();
+                    case PERMISSION_DENIED, INVALID_ARGUMENT, RESOURCE_EXHAUSTED -> retrySeparately();
                     default -> {
                         // Any other error applies equally to every read in the batch.
                         ended();
@@ -180,7 +180,7 @@ final class GatheredReads {
             }
 
             /** Retries each read separately, since only one may be denied, or the batch may be too large. */
-            private void alone() {
+            private void retrySeparately() {
                 ended();
                 for (Read read : reads) {
                     kv.readInTurn(read.context, read.request, null, read.callback);

@@ -28,7 +28,7 @@ final class GrpcCall extends ClientCall.Listener<byte[]> implements UpstreamCall
     private final List<Runnable> unwritten = new ArrayList<>();
     private @Nullable Consumer<UpstreamCall> opened;
     private volatile boolean sent;
-    private volatile boolean answered;
+    private volatile boolean receivedTrailers;
     private boolean paused;
     private boolean ended;
 
@@ -103,7 +103,7 @@ final class GrpcCall extends ClientCall.Listener<byte[]> implements UpstreamCall
     }
 
     @Override
-    public void roomAgain() {
+    public void resumeReading() {
         if (!ended && paused && listener.hasRoom()) {
             paused = false;
             call.request(1);
@@ -131,7 +131,7 @@ final class GrpcCall extends ClientCall.Listener<byte[]> implements UpstreamCall
         if (!ended) {
             listener.message(message);
             paused = !opening.method().getType().serverSendsOneMessage();
-            roomAgain();
+            resumeReading();
         }
     }
 
@@ -140,7 +140,7 @@ final class GrpcCall extends ClientCall.Listener<byte[]> implements UpstreamCall
         connection.forget(this);
         if (!ended) {
             ended = true;
-            listener.ended(answered ? status : connection.lost(status, sent), !sent);
+            listener.ended(receivedTrailers ? status : connection.toUnavailable(status, sent), !sent);
         }
     }
 
@@ -157,7 +157,7 @@ final class GrpcCall extends ClientCall.Listener<byte[]> implements UpstreamCall
 
                 @Override
                 public void inboundTrailers(Metadata trailers) {
-                    answered = true;
+                    receivedTrailers = true;
                 }
             };
         }

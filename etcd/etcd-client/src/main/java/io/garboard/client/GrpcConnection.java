@@ -143,7 +143,7 @@ final class GrpcConnection implements UpstreamConnection {
     }
 
     /** Maps any transport failure to UNAVAILABLE, which etcd's clients retry. */
-    Status lost(Status failure, boolean sent) {
+    Status toUnavailable(Status failure, boolean sent) {
         return Status.UNAVAILABLE.withDescription(
                 closeReason != null ? closeReason : ConnectionErrors.describe(failure, sent));
     }

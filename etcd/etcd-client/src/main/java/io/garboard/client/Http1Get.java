@@ -33,7 +33,7 @@ final class Http1Get extends SimpleChannelInboundHandler<FullHttpResponse> {
     static CompletableFuture<byte[]> send(EventLoop loop, ListenUrl url, ClientTls tls, String path)
             throws IOException {
         // Create the SSLEngine from the JDK's context, since Netty's would negotiate HTTP/2.
-        SSLEngine engine = url.scheme().isTls()
+        SSLEngine sslEngine = url.scheme().isTls()
                 ? ((JdkSslContext) tls.newContext(url.serverName())).context().createSSLEngine(url.host(), url.port())
                 : null;
         Http1Get handler = new Http1Get();
@@ -44,9 +44,9 @@ final class Http1Get extends SimpleChannelInboundHandler<FullHttpResponse> {
                 return;
             }
             Channel channel = dialing.getNow();
-            if (engine != null) {
-                engine.setUseClientMode(true);
-                channel.pipeline().addLast(new SslHandler(engine));
+            if (sslEngine != null) {
+                sslEngine.setUseClientMode(true);
+                channel.pipeline().addLast(new SslHandler(sslEngine));
             }
             channel.pipeline().addLast(new HttpClientCodec(), new HttpObjectAggregator(BODY_BYTES_MAX), handler);
             FullHttpRequest request = new DefaultFullHttpRequest(HttpVersion.HTTP_1_1, HttpMethod.GET, path);

@@ -95,7 +95,7 @@ public final class MemberClient implements AutoCloseable {
         if (services == null) {
             UpstreamEndpoints cluster = new UpstreamEndpoints(config, loop, Transport.GRPC_JAVA);
             services = new UpstreamMember(() -> cluster, MemberThreads.system());
-            services.awaitAnswer(timeoutMillis);
+            services.awaitResponse(timeoutMillis);
         }
         return services;
     }
@@ -117,7 +117,7 @@ public final class MemberClient implements AutoCloseable {
                 exchange(method, request, messages);
                 return;
             } catch (CallException e) {
-                if (!UpstreamLogin.NO_GOOD_TOKEN.contains(e.error())) {
+                if (!UpstreamLogin.TOKEN_ERRORS.contains(e.error())) {
                     throw e;
                 }
             }
@@ -140,9 +140,9 @@ public final class MemberClient implements AutoCloseable {
 
     /** Calls a method whose response is a {@code StringValue}, and returns the string. */
     public String text(String method) throws IOException {
-        StringValue.Builder answer = StringValue.newBuilder();
-        call(method, answer::mergeFrom);
-        return answer.getValue();
+        StringValue.Builder response = StringValue.newBuilder();
+        call(method, response::mergeFrom);
+        return response.getValue();
     }
 
     private void authenticate() throws IOException {
@@ -155,7 +155,7 @@ public final class MemberClient implements AutoCloseable {
             exchange(
                     AuthGrpc.getAuthenticateMethod().getFullMethodName(),
                     user.login(),
-                    answer -> token = AuthenticateResponse.parseFrom(answer).getToken());
+                    response -> token = AuthenticateResponse.parseFrom(response).getToken());
         } catch (CallException e) {
             if (e.error() != EtcdError.AUTH_NOT_ENABLED) {
                 throw e;

@@ -2,7 +2,7 @@ package io.garboard.client;
 
 import com.google.protobuf.WireFormat;
 import io.garboard.core.error.EtcdError;
-import io.garboard.core.row.AnswerBuffer;
+import io.garboard.core.row.ResponseBuffer;
 import io.garboard.etcd.wire.RangeResponse;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 final class RangeRows {
     private static final int ROW_TAG = RangeResponse.KVS_FIELD_NUMBER << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED;
 
-    private final AnswerBuffer buffer;
+    private final ResponseBuffer buffer;
     private final ByteArrayOutputStream otherFields = new ByteArrayOutputStream();
 
     /** The protobuf tag of the current field; 0 between fields. */
@@ -30,20 +30,20 @@ final class RangeRows {
 
     private @Nullable EtcdError failure;
 
-    RangeRows(AnswerBuffer buffer) {
+    RangeRows(ResponseBuffer buffer) {
         this.buffer = buffer;
     }
 
     /** Parses the next chunk of the message. Never throws, since that would close a shared connection. */
-    void add(ByteBuffer piece) {
+    void add(ByteBuffer chunk) {
         try {
-            while (piece.hasRemaining() && failure == null) {
+            while (chunk.hasRemaining() && failure == null) {
                 if (leftBytes == 0) {
-                    readVarint(piece.get());
+                    readVarint(chunk.get());
                 } else if (tag == ROW_TAG) {
-                    readRow(piece);
+                    readRow(chunk);
                 } else {
-                    otherFields.write(piece.get());
+                    otherFields.write(chunk.get());
                     expect(leftBytes - 1L);
                 }
             }
@@ -87,21 +87,21 @@ final class RangeRows {
         }
     }
 
-    private void readRow(ByteBuffer piece) {
-        int bytes = Math.min(leftBytes, piece.remaining());
+    private void readRow(ByteBuffer chunk) {
+        int bytes = Math.min(leftBytes, chunk.remaining());
         if (partial.position() == 0 && bytes == leftBytes) {
-            buffer.take(piece, piece.position(), bytes);
+            buffer.take(chunk, chunk.position(), bytes);
         } else {
             if (partial.remaining() < leftBytes) {
                 partial = ByteBuffer.allocate(leftBytes);
             }
-            partial.put(piece.slice(piece.position(), bytes));
+            partial.put(chunk.slice(chunk.position(), bytes));
             if (bytes == leftBytes) {
                 buffer.take(partial, 0, partial.position());
                 partial.clear();
             }
         }
-        piece.position(piece.position() + bytes);
+        chunk.position(chunk.position() + bytes);
         expect((long) leftBytes - bytes);
     }
 

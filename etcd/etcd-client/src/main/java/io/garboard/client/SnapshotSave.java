@@ -41,13 +41,13 @@ public final class SnapshotSave {
                 OutputStream out = Channels.newOutputStream(channel);
                 long step = fsyncStep(part);
                 member.call(MaintenanceGrpc.getSnapshotMethod().getFullMethodName(), encoded -> {
-                    SnapshotResponse piece = SnapshotResponse.parseFrom(encoded);
+                    SnapshotResponse chunk = SnapshotResponse.parseFrom(encoded);
                     long before = channel.position();
-                    piece.getBlob().writeTo(out);
+                    chunk.getBlob().writeTo(out);
                     if (channel.position() / step > before / step) {
                         channel.force(false);
                     }
-                    leftBytes.accept(piece.getRemainingBytes());
+                    leftBytes.accept(chunk.getRemainingBytes());
                 });
                 channel.force(true);
             }

@@ -4,10 +4,10 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import io.garboard.client.UpstreamConnection.Opening;
 import io.garboard.core.error.EtcdError;
-import io.garboard.core.row.AnswerBuffer;
-import io.garboard.core.service.Answers;
+import io.garboard.core.row.ResponseBuffer;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.ResponseCallback;
+import io.garboard.core.service.Responses;
 import io.grpc.Status;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
@@ -21,14 +21,14 @@ final class UnaryCall<O extends MessageLite> implements UpstreamCall.Listener {
     private final EtcdMethod<?, O> method;
     private final ResponseCallback<O> callback;
     private final @Nullable RangeRows rows;
-    private byte @Nullable [] answer;
+    private byte @Nullable [] encodedResponse;
 
     UnaryCall(EtcdMethod<?, O> method, ResponseCallback<O> callback) {
         this(method, null, callback);
     }
 
     /** @param buffer receives the rows of a range; null to leave them in the response */
-    UnaryCall(EtcdMethod<?, O> method, @Nullable AnswerBuffer buffer, ResponseCallback<O> callback) {
+    UnaryCall(EtcdMethod<?, O> method, @Nullable ResponseBuffer buffer, ResponseCallback<O> callback) {
         this.rows = buffer == null ? null : new RangeRows(buffer);
         this.method = method;
         this.callback = callback;
@@ -52,7 +52,7 @@ final class UnaryCall<O extends MessageLite> implements UpstreamCall.Listener {
             BiConsumer<Opening, UpstreamCall.Listener> target, EtcdMethod<I, O> method, I request, long timeoutMillis) {
         Opening opening = new Opening(
                 method.descriptor(), null, true, TimeUnit.MILLISECONDS.toNanos(timeoutMillis), request, true);
-        return Answers.ask(callback -> target.accept(opening, new UnaryCall<>(method, callback)));
+        return Responses.ask(callback -> target.accept(opening, new UnaryCall<>(method, callback)));
     }
 
     @Override
@@ -67,16 +67,16 @@ final class UnaryCall<O extends MessageLite> implements UpstreamCall.Listener {
 
     @Override
     public void message(byte[] message) {
-        answer = message;
+        encodedResponse = message;
     }
 
     @Override
     public void ended(Status status, boolean unseen) {
-        byte[] message = answer;
+        byte[] message = encodedResponse;
         if (unseen) {
             callback.fail(EtcdError.UNREACHABLE);
         } else if (!status.isOk()) {
-            UpstreamFailure.of(status).tell(callback);
+            UpstreamFailure.of(status).reportTo(callback);
         } else if (message == null) {
             callback.fail(EtcdError.UPSTREAM_FAILED, "the upstream sent no response");
         } else if (rows == null) {

@@ -55,5 +55,5 @@ interface UpstreamCall {
     void cancel();
 
     /** Resumes reading responses after {@link Listener#hasRoom} returned false. */
-    void roomAgain();
+    void resumeReading();
 }

@@ -3,7 +3,7 @@ package io.garboard.client;
 import com.google.protobuf.MessageLite;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.error.EtcdError.GrpcCode;
-import io.garboard.core.row.AnswerBuffer;
+import io.garboard.core.row.ResponseBuffer;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.ResponseCallback;
 import io.grpc.MethodDescriptor;
@@ -40,7 +40,7 @@ final class UpstreamCalls {
             EtcdMethod<I, O> method,
             RequestContext context,
             I request,
-            @Nullable AnswerBuffer buffer,
+            @Nullable ResponseBuffer buffer,
             ResponseCallback<O> callback) {
         if (route.mayChange()) {
             new Attempt<>(method, context, request, buffer, callback).begin();
@@ -60,17 +60,17 @@ final class UpstreamCalls {
     }
 
     private static <I extends MessageLite, O extends MessageLite> void begin(
-            UpstreamEndpoints asked,
+            UpstreamEndpoints endpoints,
             EtcdMethod<I, O> method,
             RequestContext context,
             I request,
-            @Nullable AnswerBuffer buffer,
+            @Nullable ResponseBuffer buffer,
             ResponseCallback<O> callback) {
         if (method.changes() && !context.tryPropose()) {
             callback.fail(EtcdError.REQUEST_CANCELED);
             return;
         }
-        asked.call(
+        endpoints.call(
                 UnaryCall.opening(method, context, request, true),
                 new UnaryCall<>(method, buffer, callback),
                 call -> {});
@@ -85,15 +85,15 @@ final class UpstreamCalls {
         private final EtcdMethod<I, O> method;
         private final RequestContext context;
         private final I request;
-        private final @Nullable AnswerBuffer buffer;
+        private final @Nullable ResponseBuffer buffer;
         private final ResponseCallback<O> callback;
-        private UpstreamEndpoints asked = route.inUse();
+        private UpstreamEndpoints endpoints = route.inUse();
 
         Attempt(
                 EtcdMethod<I, O> method,
                 RequestContext context,
                 I request,
-                @Nullable AnswerBuffer buffer,
+                @Nullable ResponseBuffer buffer,
                 ResponseCallback<O> callback) {
             this.buffer = buffer;
             this.method = method;
@@ -103,17 +103,17 @@ final class UpstreamCalls {
         }
 
         void begin() {
-            asked = route.inUse();
+            endpoints = route.inUse();
             if (method.changes() && !context.isInternal()) {
                 // Check before sending, because a replaced cluster accepts writes again once its alarms are disarmed.
-                route.confirmInUse(context, asked, this::send, this::retry);
+                route.confirmInUse(context, endpoints, this::send, this::retry);
             } else {
                 send();
             }
         }
 
         private void send() {
-            UpstreamCalls.begin(asked, method, context, request, buffer, this);
+            UpstreamCalls.begin(endpoints, method, context, request, buffer, this);
         }
 
         private void retry() {
@@ -130,7 +130,7 @@ final class UpstreamCalls {
         @Override
         public void succeed(O response) {
             if (method.kind() == EtcdMethod.Kind.READS) {
-                route.confirmInUse(context, asked, () -> callback.succeed(response), this::retry);
+                route.confirmInUse(context, endpoints, () -> callback.succeed(response), this::retry);
             } else {
                 // No check is needed: a successful write is in both clusters, and a local read may be stale.
                 callback.succeed(response);
@@ -152,9 +152,9 @@ final class UpstreamCalls {
                 }
             };
             if ((error == EtcdError.CORRUPT || error == EtcdError.NO_SPACE) && !context.isInternal()) {
-                route.confirmAlarm(context, asked, complete, this::retry);
+                route.confirmAlarm(context, endpoints, complete, this::retry);
             } else if (method.kind() == EtcdMethod.Kind.READS && error.code() != GrpcCode.UNAVAILABLE) {
-                route.confirmInUse(context, asked, complete, this::retry);
+                route.confirmInUse(context, endpoints, complete, this::retry);
             } else {
                 complete.run();
             }

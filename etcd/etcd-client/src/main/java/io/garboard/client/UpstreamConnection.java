@@ -66,7 +66,7 @@ interface UpstreamConnection {
         }
 
         /** Returns a copy that carries the given token and needs no further login. */
-        Opening by(@Nullable String token) {
+        Opening withToken(@Nullable String token) {
             return new Opening(method, token, false, timeoutNanos, request, last);
         }
     }

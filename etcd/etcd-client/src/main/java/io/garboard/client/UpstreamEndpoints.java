@@ -50,7 +50,7 @@ public final class UpstreamEndpoints {
     /** One login per endpoint, for the proxy's own calls to a specific member; empty if no user is configured. */
     private final List<UpstreamLogin> logins = new ArrayList<>();
     /** The reason for refusing new streaming calls; null while they are allowed. */
-    private volatile @Nullable String streamsEnd;
+    private volatile @Nullable String streamRefusal;
 
     /** @throws IOException if a TLS file cannot be used */
     public UpstreamEndpoints(UpstreamConfig config, EventLoopGroup loops, Transport transport) throws IOException {
@@ -152,7 +152,7 @@ public final class UpstreamEndpoints {
 
     /** Fails all client-streaming calls, such as watches, and refuses new ones. Other calls still complete. */
     public void endStreams(String why) {
-        streamsEnd = why;
+        streamRefusal = why;
         lanes.forEach(lane -> lane.loop.execute(() -> lane.endStreams(why)));
     }
 
@@ -201,7 +201,7 @@ public final class UpstreamEndpoints {
         private final List<List<UpstreamConnection>> connections = new ArrayList<>();
 
         /** The common name of each connection's client certificate. */
-        private final Map<UpstreamConnection, String> shownNames = new HashMap<>();
+        private final Map<UpstreamConnection, String> certificateNames = new HashMap<>();
 
         Lane(EventLoop loop) {
             this.loop = loop;
@@ -209,7 +209,7 @@ public final class UpstreamEndpoints {
         }
 
         void call(Attempt attempt) {
-            String end = streamsEnd;
+            String end = streamRefusal;
             if (end != null && !attempt.opening.last()) {
                 attempt.ended(Status.UNAVAILABLE.withDescription(end), false);
                 return;
@@ -225,7 +225,7 @@ public final class UpstreamEndpoints {
                 attempt.ended(Status.UNAVAILABLE.withDescription("invalid endpoint: " + e.getMessage()), true);
                 return;
             }
-            attempt.sent = guard.apply(attempt.opening, Objects.requireNonNull(shownNames.get(connection)));
+            attempt.sent = guard.apply(attempt.opening, Objects.requireNonNull(certificateNames.get(connection)));
             connection.call(attempt.sent, attempt, attempt::begun);
         }
 
@@ -235,7 +235,7 @@ public final class UpstreamEndpoints {
          */
         private UpstreamConnection connection(int endpoint) throws IOException {
             List<UpstreamConnection> all = connections.get(endpoint);
-            all.removeIf(one -> !one.isUsable() && shownNames.remove(one) != null);
+            all.removeIf(one -> !one.isUsable() && certificateNames.remove(one) != null);
             for (UpstreamConnection one : all) {
                 if (!one.isFull()) {
                     return one;
@@ -245,7 +245,7 @@ public final class UpstreamEndpoints {
             // Lock, or another event loop could load a different certificate before commonName() is read.
             synchronized (config.tls()) {
                 made = transport.connect(loop, urls.get(endpoint), config);
-                shownNames.put(
+                certificateNames.put(
                         made, urls.get(endpoint).scheme().isTls() ? config.tls().commonName() : "");
             }
             all.add(made);
@@ -263,7 +263,7 @@ public final class UpstreamEndpoints {
         void retire(int endpoint, String why) {
             for (UpstreamConnection open : List.copyOf(connections.get(endpoint))) {
                 connections.get(endpoint).remove(open);
-                shownNames.remove(open);
+                certificateNames.remove(open);
                 open.endStreams(why);
                 var unused = loop.schedule(
                         () -> {

@@ -37,7 +37,7 @@ record UpstreamFailure(EtcdError error, String text) {
         return new UpstreamFailure(error, text);
     }
 
-    void tell(ResponseCallback<?> callback) {
+    void reportTo(ResponseCallback<?> callback) {
         if (error.text().equals(text)) {
             callback.fail(error);
         } else {

@@ -1,7 +1,7 @@
 package io.garboard.client;
 
 import io.garboard.core.error.EtcdError;
-import io.garboard.core.row.AnswerBuffer;
+import io.garboard.core.row.ResponseBuffer;
 import io.garboard.core.service.KvService;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.ResponseCallback;
@@ -71,7 +71,7 @@ final class UpstreamKv implements KvService {
     public void range(
             RequestContext context,
             RangeRequest request,
-            AnswerBuffer buffer,
+            ResponseBuffer buffer,
             ResponseCallback<RangeResponse> callback) {
         if (request.getCountOnly() || !KvService.isPageable(request)) {
             range(context, request, callback);
@@ -84,7 +84,7 @@ final class UpstreamKv implements KvService {
     void readInTurn(
             RequestContext context,
             RangeRequest request,
-            @Nullable AnswerBuffer buffer,
+            @Nullable ResponseBuffer buffer,
             ResponseCallback<RangeResponse> callback) {
         if (!turns.acquire(context.caller(), calls.ownLoop(), () -> list(context, request, buffer, callback))) {
             callback.fail(EtcdError.TOO_MANY_REQUESTS);
@@ -94,7 +94,7 @@ final class UpstreamKv implements KvService {
     private void list(
             RequestContext context,
             RangeRequest request,
-            @Nullable AnswerBuffer buffer,
+            @Nullable ResponseBuffer buffer,
             ResponseCallback<RangeResponse> callback) {
         Turn turn = new Turn(turns, callback);
         if (context.isEnded()) {

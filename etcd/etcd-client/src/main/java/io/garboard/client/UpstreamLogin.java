@@ -3,7 +3,7 @@ package io.garboard.client;
 import io.garboard.client.UpstreamConfig.User;
 import io.garboard.client.UpstreamConnection.Opening;
 import io.garboard.core.error.EtcdError;
-import io.garboard.core.service.Answers.RefusedException;
+import io.garboard.core.service.Responses.RefusedException;
 import io.garboard.etcd.rpc.AuthGrpc;
 import io.garboard.etcd.rpc.AuthenticateRequest;
 import io.garboard.etcd.rpc.AuthenticateResponse;
@@ -27,8 +27,8 @@ final class UpstreamLogin {
 
     private static final EtcdMethod<AuthenticateRequest, AuthenticateResponse> AUTHENTICATE =
             EtcdMethod.local(AuthGrpc.getAuthenticateMethod(), AuthenticateResponse.parser());
-    private static final long ANSWER_MILLIS = 2_500;
-    static final Set<EtcdError> NO_GOOD_TOKEN =
+    private static final long TIMEOUT_MILLIS = 2_500;
+    static final Set<EtcdError> TOKEN_ERRORS =
             EnumSet.of(EtcdError.USER_EMPTY, EtcdError.INVALID_AUTH_TOKEN, EtcdError.AUTH_OLD_REVISION);
 
     /** Starts a call without adding authentication. */
@@ -51,10 +51,10 @@ final class UpstreamLogin {
     }
 
     void call(Opening opening, UpstreamCall.Listener listener, Consumer<UpstreamCall> opened) {
-        Runnable begin = () -> cluster.call(opening.by(token), listener, opened);
+        Runnable begin = () -> cluster.call(opening.withToken(token), listener, opened);
         if (opening.last()) {
-            String shown = token;
-            cluster.call(opening.by(shown), retrying(shown, begin, listener), opened);
+            String sentToken = token;
+            cluster.call(opening.withToken(sentToken), retrying(sentToken, begin, listener), opened);
         } else {
             // Log in first: a watch with a bad token gets an error response, not a failed call that could be retried.
             renew(token, new Waiting(begin, listener));
@@ -62,7 +62,7 @@ final class UpstreamLogin {
     }
 
     /** Returns a listener that logs in and retries the call once if its token is rejected. */
-    private UpstreamCall.Listener retrying(@Nullable String shown, Runnable again, UpstreamCall.Listener listener) {
+    private UpstreamCall.Listener retrying(@Nullable String sentToken, Runnable again, UpstreamCall.Listener listener) {
         return new UpstreamCall.Listener() {
             @Override
             public void message(byte[] message) {
@@ -87,8 +87,8 @@ final class UpstreamLogin {
             @Override
             public void ended(Status status, boolean unseen) {
                 if (!status.isOk()
-                        && NO_GOOD_TOKEN.contains(UpstreamFailure.of(status).error())) {
-                    renew(shown, new Waiting(again, listener));
+                        && TOKEN_ERRORS.contains(UpstreamFailure.of(status).error())) {
+                    renew(sentToken, new Waiting(again, listener));
                 } else {
                     listener.ended(status, unseen);
                 }
@@ -117,12 +117,12 @@ final class UpstreamLogin {
     private void authenticate() {
 
         var unused = UnaryCall.ask(
-                        (opening, listener) -> cluster.call(opening.by(null), listener, call -> {}),
+                        (opening, listener) -> cluster.call(opening.withToken(null), listener, call -> {}),
                         AUTHENTICATE,
                         user.login(),
-                        ANSWER_MILLIS)
-                .orTimeout(ANSWER_MILLIS, TimeUnit.MILLISECONDS)
-                .whenComplete(this::answered);
+                        TIMEOUT_MILLIS)
+                .orTimeout(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
+                .whenComplete(this::onLoginComplete);
     }
 
     private List<Waiting> ready(@Nullable String next) {
@@ -134,7 +134,7 @@ final class UpstreamLogin {
         }
     }
 
-    private void answered(@Nullable AuthenticateResponse response, @Nullable Throwable failure) {
+    private void onLoginComplete(@Nullable AuthenticateResponse response, @Nullable Throwable failure) {
         if (response != null) {
             ready(response.getToken()).forEach(call -> call.begin.run());
         } else if (failure instanceof RefusedException refusal && refusal.error() == EtcdError.AUTH_NOT_ENABLED) {

@@ -51,7 +51,7 @@ public final class UpstreamMember implements Member, AutoCloseable {
      *
      * @throws IOException if no member responds within the timeout
      */
-    public void awaitAnswer(long timeoutMillis) throws IOException, InterruptedException {
+    public void awaitResponse(long timeoutMillis) throws IOException, InterruptedException {
         monitor.start(timeoutMillis);
     }
 

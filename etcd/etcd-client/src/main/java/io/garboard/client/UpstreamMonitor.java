@@ -1,7 +1,7 @@
 package io.garboard.client;
 
 import io.garboard.core.error.EtcdError;
-import io.garboard.core.service.Answers.RefusedException;
+import io.garboard.core.service.Responses.RefusedException;
 import io.garboard.core.task.MemberThreads;
 import io.garboard.core.task.Poller;
 import io.garboard.etcd.rpc.AlarmMember;
@@ -35,16 +35,16 @@ final class UpstreamMonitor implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(UpstreamMonitor.class);
     private static final long INTERVAL_MILLIS = 1_000;
-    private static final long ANSWER_MILLIS = 3_000;
+    private static final long TIMEOUT_MILLIS = 3_000;
     /** The number of consecutive status timeouts after which a member's connections are closed. */
-    private static final int SILENCES_MAX = 5;
+    private static final int TIMEOUTS_MAX = 5;
 
     /** The errors with which etcd denies Status to non-administrators while authentication is on. */
-    private static final Set<EtcdError> NOT_FOR_THIS_USER = EnumSet.of(
+    private static final Set<EtcdError> AUTH_ERRORS = EnumSet.of(
             EtcdError.USER_EMPTY, EtcdError.PERMISSION_DENIED, EtcdError.INVALID_AUTH_TOKEN, EtcdError.AUTH_FAILED);
 
     /** The status assumed for a member that responds, but denies the Status request. */
-    private static final StatusResponse UNTOLD =
+    private static final StatusResponse ASSUMED_STATUS =
             StatusResponse.newBuilder().setVersion("3.4.0").setLeader(1).build();
 
     /** Matches an alarm in the {@code errors} field of etcd's Status response. */
@@ -55,16 +55,16 @@ final class UpstreamMonitor implements AutoCloseable {
     private volatile Poller poller = Poller.NONE;
     // Confined to the polling thread.
     private UpstreamEndpoints endpoints;
-    private int[] silences;
+    private int[] timeouts;
     private volatile @Nullable StatusResponse last;
-    private volatile boolean answers;
-    private boolean wasLost;
-    private boolean isUntold;
+    private volatile boolean reachable;
+    private boolean wasUnreachable;
+    private boolean warnedOfDenial;
 
     UpstreamMonitor(ClusterRoute route, MemberThreads threads) {
         this.route = route;
         this.endpoints = route.inUse();
-        this.silences = new int[endpoints.size()];
+        this.timeouts = new int[endpoints.size()];
         this.threads = threads;
     }
 
@@ -75,50 +75,50 @@ final class UpstreamMonitor implements AutoCloseable {
      */
     void start(long timeoutMillis) throws IOException, InterruptedException {
         long began = System.nanoTime();
-        while (!look()) {
+        while (!pollEndpoints()) {
             if (TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began) > timeoutMillis) {
                 throw new IOException("no response from " + endpoints.describeFailures());
             }
             TimeUnit.MILLISECONDS.sleep(INTERVAL_MILLIS);
         }
-        answers = true;
+        reachable = true;
         poller = threads.poll("garboard-upstream", () -> {
-            answers = look();
+            reachable = pollEndpoints();
             return INTERVAL_MILLIS;
         });
     }
 
     /** Selects an endpoint, preferring voters with a leader, then the current one. Returns false if none responds. */
-    private boolean look() throws InterruptedException {
+    private boolean pollEndpoints() throws InterruptedException {
         if (endpoints != route.inUse()) {
             endpoints = route.inUse();
-            silences = new int[endpoints.size()];
+            timeouts = new int[endpoints.size()];
         }
         int current = endpoints.current();
-        boolean wasSilent = silences[current] > 0;
+        boolean wasSilent = timeouts[current] > 0;
         int best = -1;
         StatusResponse status = null;
-        List<String> troubles = new ArrayList<>();
+        List<String> failures = new ArrayList<>();
         for (int i = 0; i < endpoints.size() && (status == null || !serves(status)); i++) {
             int endpoint = (current + i) % endpoints.size();
-            StatusResponse answer = ask(endpoint, troubles);
-            if (i == 0 && !wasSilent && silences[current] == 1) {
+            StatusResponse response = ask(endpoint, failures);
+            if (i == 0 && !wasSilent && timeouts[current] == 1) {
                 // Do not switch endpoints after a single timeout, because switching ends all watches.
-                return answers;
+                return reachable;
             }
-            if (answer != null && (status == null || serves(answer))) {
+            if (response != null && (status == null || serves(response))) {
                 best = endpoint;
-                status = answer;
+                status = response;
             }
         }
-        tell(troubles, status != null);
+        logReachability(failures, status != null);
         if (status == null) {
             return false;
         }
         endpoints.change(
                 current,
                 best,
-                troubles.isEmpty() ? endpoints.url(current) + " has no leader, or is a learner" : troubles.get(0));
+                failures.isEmpty() ? endpoints.url(current) + " has no leader, or is a learner" : failures.get(0));
         last = status;
         endpoints.observeVersion(status.getVersion());
         route.observeAlarms(alarms());
@@ -129,39 +129,39 @@ final class UpstreamMonitor implements AutoCloseable {
         return status.getLeader() != 0 && !status.getIsLearner();
     }
 
-    private @Nullable StatusResponse ask(int endpoint, List<String> troubles) throws InterruptedException {
+    private @Nullable StatusResponse ask(int endpoint, List<String> failures) throws InterruptedException {
         try {
-            StatusResponse answer = UnaryCall.ask(
+            StatusResponse response = UnaryCall.ask(
                             (opening, listener) -> endpoints.callAt(endpoint, opening, listener),
                             STATUS,
                             StatusRequest.getDefaultInstance(),
-                            ANSWER_MILLIS)
-                    .get(ANSWER_MILLIS, TimeUnit.MILLISECONDS);
-            silences[endpoint] = 0;
-            return answer;
+                            TIMEOUT_MILLIS)
+                    .get(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
+            timeouts[endpoint] = 0;
+            return response;
         } catch (ExecutionException e) {
             Throwable cause = e.getCause();
-            if (cause instanceof RefusedException refusal && NOT_FOR_THIS_USER.contains(refusal.error())) {
-                return untold(endpoint, refusal);
+            if (cause instanceof RefusedException refusal && AUTH_ERRORS.contains(refusal.error())) {
+                return onStatusDenied(endpoint, refusal);
             }
-            troubles.add(endpoints.url(endpoint) + ": " + (cause == null ? e : cause.getMessage()));
+            failures.add(endpoints.url(endpoint) + ": " + (cause == null ? e : cause.getMessage()));
         } catch (TimeoutException e) {
-            String trouble = endpoints.url(endpoint) + " has not responded for " + ANSWER_MILLIS + " ms";
-            troubles.add(trouble);
-            if (++silences[endpoint] == SILENCES_MAX) {
+            String failure = endpoints.url(endpoint) + " has not responded for " + TIMEOUT_MILLIS + " ms";
+            failures.add(failure);
+            if (++timeouts[endpoint] == TIMEOUTS_MAX) {
                 // The host may have died silently. If it is only busy, clients simply reopen their watches.
-                silences[endpoint] = 0;
-                endpoints.abandon(endpoint, trouble);
+                timeouts[endpoint] = 0;
+                endpoints.abandon(endpoint, failure);
             }
         }
         return null;
     }
 
     /** Handles a denied Status request: warns once, and returns the last known status or a placeholder. */
-    private StatusResponse untold(int endpoint, RefusedException refusal) {
-        silences[endpoint] = 0;
-        if (!isUntold) {
-            isUntold = true;
+    private StatusResponse onStatusDenied(int endpoint, RefusedException refusal) {
+        timeouts[endpoint] = 0;
+        if (!warnedOfDenial) {
+            warnedOfDenial = true;
             LOG.warn(
                     "{} rejected the Status request: {} (give the proxy a user of its own with"
                             + " --upstream-user-file)",
@@ -169,21 +169,21 @@ final class UpstreamMonitor implements AutoCloseable {
                     refusal.getMessage());
         }
         StatusResponse known = last;
-        return known == null ? UNTOLD : known;
+        return known == null ? ASSUMED_STATUS : known;
     }
 
-    private void tell(List<String> troubles, boolean answered) {
-        if (!answered && !wasLost) {
-            LOG.error("no upstream member is reachable: {}", troubles);
-        } else if (answered && wasLost) {
+    private void logReachability(List<String> failures, boolean responded) {
+        if (!responded && !wasUnreachable) {
+            LOG.error("no upstream member is reachable: {}", failures);
+        } else if (responded && wasUnreachable) {
             LOG.info("the upstream is reachable again");
         }
-        wasLost = !answered;
+        wasUnreachable = !responded;
     }
 
     /** Whether the upstream responded to the latest poll and reported a leader. */
     boolean hasLeader() {
-        return answers && status().getLeader() != 0;
+        return reachable && status().getLeader() != 0;
     }
 
     /** Returns the most recent status, or an empty one before the first response. */

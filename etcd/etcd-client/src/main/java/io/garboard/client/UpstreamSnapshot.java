@@ -31,9 +31,9 @@ final class UpstreamSnapshot implements SnapshotStream {
             return null;
         }
         try {
-            SnapshotResponse piece = SNAPSHOT.parse(message);
-            revision = piece.getHeader().getRevision();
-            return piece;
+            SnapshotResponse chunk = SNAPSHOT.parse(message);
+            revision = chunk.getHeader().getRevision();
+            return chunk;
         } catch (InvalidProtocolBufferException e) {
             throw new IllegalStateException("the upstream sent a malformed snapshot chunk", e);
         }

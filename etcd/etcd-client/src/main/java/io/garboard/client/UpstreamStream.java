@@ -44,7 +44,7 @@ final class UpstreamStream implements UpstreamCall.Listener {
     private long waitingBytes;
     private boolean begun;
     private boolean closed;
-    private boolean held;
+    private boolean paused;
     private boolean unseen;
     private @Nullable UpstreamCall call;
     private @Nullable Status end;
@@ -163,8 +163,8 @@ final class UpstreamStream implements UpstreamCall.Listener {
 
     @Override
     public synchronized boolean hasRoom() {
-        held = needsTurn || waitingBytes >= waitingBytesMax;
-        return !held;
+        paused = needsTurn || waitingBytes >= waitingBytesMax;
+        return !paused;
     }
 
     @Override
@@ -189,13 +189,13 @@ final class UpstreamStream implements UpstreamCall.Listener {
             if (account != null) {
                 settle(account, response);
             }
-            if (held && !needsTurn && waitingBytes < waitingBytesMax / 2) {
-                held = false;
+            if (paused && !needsTurn && waitingBytes < waitingBytesMax / 2) {
+                paused = false;
                 waiting = call;
             }
         }
         if (waiting != null) {
-            waiting.execute(waiting::roomAgain);
+            waiting.execute(waiting::resumeReading);
         }
         return response;
     }

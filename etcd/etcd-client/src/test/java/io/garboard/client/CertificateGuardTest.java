@@ -23,7 +23,7 @@ class CertificateGuardTest {
             3.5.30, '',    tenant, ,      unchanged
             3.5.30, proxy, ,       ,      unchanged
             """)
-    void onlyItsOwnerGoesByTheProxysCertificate(
+    void onlyTheCertificatesOwnerGetsTheProxysIdentity(
             String version, String shown, String client, String token, String expected) {
         CertificateGuard guard = new CertificateGuard();
         guard.observe(version);
@@ -32,7 +32,7 @@ class CertificateGuardTest {
         assertThat(guard.apply(opening, shown))
                 .isEqualTo(
                         switch (expected) {
-                            case "placeholder" -> opening.guarded(CertificateGuard.NOBODY, false);
+                            case "placeholder" -> opening.guarded(CertificateGuard.PLACEHOLDER_TOKEN, false);
                             case "gateway" -> opening.guarded(null, true);
                             default -> opening;
                         });

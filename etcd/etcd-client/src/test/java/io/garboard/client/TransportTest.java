@@ -127,7 +127,7 @@ class TransportTest {
     }
 
     @Test
-    void aSlowReaderGetsEverythingInOrderAndBlocksNobody() throws Exception {
+    void slowReaderGetsAllMessagesInOrderAndBlocksNoOtherStream() throws Exception {
         UpstreamStream slow = open(endpoints, false);
         var call = first.calls.take().call();
         call.sendHeaders(new Metadata());

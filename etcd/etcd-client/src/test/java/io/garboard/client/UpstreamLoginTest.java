@@ -128,7 +128,7 @@ class UpstreamLoginTest {
     }
 
     @Test
-    void whoIsNotTakenIsToldWhy() {
+    void failedLoginFailsWaitingCallsWithItsError() {
         password = "another one";
         call(true);
         call(false);

@@ -34,14 +34,14 @@ final class BackupDownload implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(BackupDownload.class);
 
     /** The limit on parallel downloads. Each uses about 3 MiB of heap, possibly in a running member's JVM. */
-    private static final int AHEAD = (int) Math.max(2, Math.min(8, HeapBudget.restoreBytes() / 2 / (3 << 20)));
+    private static final int PREFETCH_FILES = (int) Math.max(2, Math.min(8, HeapBudget.restoreBytes() / 2 / (3 << 20)));
     /** Limits the compressed size of prefetched files, but one always fits. They unpack to several times this. */
-    private static final long AHEAD_BYTES = 4 << 20;
+    private static final long PREFETCH_BYTES = 4 << 20;
 
     private static final int COPY_BYTES = 1 << 16;
     private static final int SHA256_BYTES = 32;
 
-    private record Coming(BackupFile file, Future<Fetched> state) {}
+    private record Prefetch(BackupFile file, Future<Fetched> state) {}
 
     record Fetched(SavedState state, ByteString sha256) {}
 
@@ -50,7 +50,7 @@ final class BackupDownload implements AutoCloseable {
         Fetched open(String name, InputStream content) throws IOException;
     }
 
-    private final ChainCheck links = new ChainCheck();
+    private final ChainCheck chainCheck = new ChainCheck();
 
     private final BackupStore store;
     private final Opener opener;
@@ -58,7 +58,7 @@ final class BackupDownload implements AutoCloseable {
     private final int files;
     private final Map<BackupFile, Long> sizes;
     private long leftBytes;
-    private final ArrayDeque<Coming> ahead = new ArrayDeque<>();
+    private final ArrayDeque<Prefetch> prefetches = new ArrayDeque<>();
     private final Worker threads;
 
     /** Prepares a download that unpacks its files into the directory of {@code work}. */
@@ -71,9 +71,9 @@ final class BackupDownload implements AutoCloseable {
         this.store = store;
         this.rest = new ArrayDeque<>(chain);
         this.files = chain.size();
-        this.sizes = Evidence.reach(() -> StoreListing.sizes(store, chain));
+        this.sizes = Evidence.callOrOutage(() -> StoreListing.sizes(store, chain));
         chain.forEach(file -> leftBytes += sizeBytes(file));
-        this.threads = ProcessThreads.pool("backup-download", AHEAD);
+        this.threads = ProcessThreads.pool("backup-download", PREFETCH_FILES);
     }
 
     private long sizeBytes(BackupFile file) {
@@ -88,12 +88,12 @@ final class BackupDownload implements AutoCloseable {
     /** Waits for the chain's next file, and checks that it follows the previous one. The caller must close it. */
     SavedState next() throws IOException {
         fetchAhead();
-        Coming next = ahead.remove();
+        Prefetch next = prefetches.remove();
         fetchAhead();
         leftBytes -= sizeBytes(next.file());
         Fetched fetched = await(next.state());
         try {
-            links.accept(next.file(), fetched.state(), fetched.sha256());
+            chainCheck.accept(next.file(), fetched.state(), fetched.sha256());
         } catch (IOException e) {
             fetched.state().close();
             throw e;
@@ -102,15 +102,18 @@ final class BackupDownload implements AutoCloseable {
     }
 
     private void fetchAhead() {
-        long bytes =
-                ahead.stream().mapToLong(coming -> sizeBytes(coming.file())).sum();
+        long bytes = prefetches.stream()
+                .mapToLong(prefetch -> sizeBytes(prefetch.file()))
+                .sum();
         while (!rest.isEmpty()
-                && (ahead.isEmpty() || (ahead.size() < AHEAD && bytes + sizeBytes(rest.element()) <= AHEAD_BYTES))) {
+                && (prefetches.isEmpty()
+                        || (prefetches.size() < PREFETCH_FILES
+                                && bytes + sizeBytes(rest.element()) <= PREFETCH_BYTES))) {
             BackupFile file = rest.remove();
             bytes += sizeBytes(file);
             FutureTask<Fetched> download = new FutureTask<>(() -> fetch(file));
             threads.execute(download);
-            ahead.add(new Coming(file, download));
+            prefetches.add(new Prefetch(file, download));
         }
     }
 
@@ -148,7 +151,7 @@ final class BackupDownload implements AutoCloseable {
     private static Fetched unpack(String name, InputStream content, Workspace work) throws IOException {
         Path local = work.directory().resolve(name);
         try {
-            try (OutputStream out = Evidence.reach(() -> BulkFile.newOutputStream(Files.createFile(local)))) {
+            try (OutputStream out = Evidence.callOrOutage(() -> BulkFile.newOutputStream(Files.createFile(local)))) {
                 byte[] buffer = new byte[COPY_BYTES];
                 for (int length; (length = content.readNBytes(buffer, 0, COPY_BYTES)) > 0; ) {
                     work.claim(length);
@@ -179,7 +182,7 @@ final class BackupDownload implements AutoCloseable {
     @Override
     public void close() {
         threads.close(0);
-        for (Coming left : ahead) {
+        for (Prefetch left : prefetches) {
             try {
                 await(left.state()).state().close();
             } catch (IOException e) {

@@ -21,7 +21,7 @@ import java.util.regex.Pattern;
  * @param time when the file was saved, to the second
  * @param revision the last revision in the file
  * @param after the revision that its changes follow; 0 for a full backup
- * @param history a label for operators; {@link TimelineLink}s decide which files belong together
+ * @param label a label for operators; {@link TimelineLink}s decide which files belong together
  * @param timeline the id of its {@link Timeline}. The legacy format 2 has no timelines, and uses the label
  * @param afterIndex the index of the file that its changes follow; 0 for a full backup
  * @param index the applied Raft index that it captures. Format 2 uses the revision
@@ -31,7 +31,7 @@ public record BackupFile(
         Instant time,
         long revision,
         long after,
-        History history,
+        LineageLabel label,
         String timeline,
         long afterIndex,
         long index,
@@ -39,11 +39,11 @@ public record BackupFile(
         boolean isSpan)
         implements Comparable<BackupFile> {
     static final String TIME_FORM = "\\d{8}T\\d{6}Z";
-    static final String HISTORY_FORM = "[0-9a-f]{1,16}-" + TIME_FORM;
+    static final String LABEL_FORM = "[0-9a-f]{1,16}-" + TIME_FORM;
     static final String TIMELINE_FORM = "u?[0-9a-f]{16}";
 
     private static final Pattern NAME = Pattern.compile("(?<time>" + TIME_FORM + ")_r(?<revision>\\d{1,18})"
-            + "_(?:full|after-(?<after>\\d{1,18}))_(?<history>" + HISTORY_FORM + ")"
+            + "_(?:full|after-(?<after>\\d{1,18}))_(?<history>" + LABEL_FORM + ")"
             + "(?:_tl-(?<timeline>" + TIMELINE_FORM + ")_i(?<afterIndex>\\d{1,18})-(?<index>\\d{1,18}))?"
             + "(?:_keys-(?<keyring>[0-9a-f]{0,8})-(?<reencryptions>\\d{1,9}))?"
             + "(?:_epoch-(?<epoch>\\d{1,9}))?\\.db\\.gz");
@@ -54,8 +54,8 @@ public record BackupFile(
             .thenComparing(BackupFile::name);
 
     /** Labels a cluster's backups in file names. {@code begin} is when they started, to the second. */
-    public record History(long clusterId, Instant begin) {
-        public History {
+    public record LineageLabel(long clusterId, Instant begin) {
+        public LineageLabel {
             begin = begin.truncatedTo(ChronoUnit.SECONDS);
         }
 
@@ -65,9 +65,10 @@ public record BackupFile(
             return Long.toHexString(clusterId) + "-" + text(begin);
         }
 
-        static History parse(String text) {
+        static LineageLabel parse(String text) {
             int dash = text.indexOf('-');
-            return new History(Long.parseUnsignedLong(text.substring(0, dash), 16), instant(text.substring(dash + 1)));
+            return new LineageLabel(
+                    Long.parseUnsignedLong(text.substring(0, dash), 16), instant(text.substring(dash + 1)));
         }
     }
 
@@ -104,17 +105,17 @@ public record BackupFile(
             Instant time,
             long revision,
             long after,
-            History history,
+            LineageLabel label,
             String timeline,
             long afterIndex,
             long index,
             Keys keys) {
-        this(time, revision, after, history, timeline, afterIndex, index, keys, false);
+        this(time, revision, after, label, timeline, afterIndex, index, keys, false);
     }
 
     /** Describes a file in the legacy format 2, whose name has no timeline and no Raft index. */
-    public BackupFile(Instant time, long revision, long after, History history, int epoch) {
-        this(time, revision, after, history, history.toString(), after, revision, new Keys("", 0, epoch));
+    public BackupFile(Instant time, long revision, long after, LineageLabel label, int epoch) {
+        this(time, revision, after, label, label.toString(), after, revision, new Keys("", 0, epoch));
     }
 
     /** Parses a file name. Returns empty if it is not the name of a full backup or a change file. */
@@ -123,11 +124,11 @@ public record BackupFile(
             Instant time = instant(matcher.group("time"));
             long revision = number(matcher, "revision");
             long after = number(matcher, "after");
-            History history = History.parse(matcher.group("history"));
+            LineageLabel label = LineageLabel.parse(matcher.group("history"));
             int epoch = (int) number(matcher, "epoch");
             String timeline = matcher.group("timeline");
             if (timeline == null) {
-                return new BackupFile(time, revision, after, history, epoch);
+                return new BackupFile(time, revision, after, label, epoch);
             }
             Keys keys = new Keys(
                     Objects.requireNonNullElse(matcher.group("keyring"), ""), number(matcher, "reencryptions"), epoch);
@@ -135,7 +136,7 @@ public record BackupFile(
                     time,
                     revision,
                     after,
-                    history,
+                    label,
                     timeline,
                     number(matcher, "afterIndex"),
                     number(matcher, "index"),
@@ -181,7 +182,7 @@ public record BackupFile(
 
     /** Returns the file's name in the backup store. */
     public String name() {
-        return text(time) + "_r" + revision + (isFull() ? "_full_" : "_after-" + after + "_") + history
+        return text(time) + "_r" + revision + (isFull() ? "_full_" : "_after-" + after + "_") + label
                 + (isFormat2() ? "" : "_tl-" + timeline + "_i" + afterIndex + "-" + index) + keys.text() + ".db.gz";
     }
 

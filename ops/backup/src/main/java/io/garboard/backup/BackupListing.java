@@ -25,7 +25,7 @@ public final class BackupListing {
             boolean replaced) {
         public String describe() {
             return "revisions " + first.revision() + " to " + last.revision() + " of cluster "
-                    + Long.toHexString(first.history().clusterId()) + ", from " + first.time() + " to " + last.time()
+                    + Long.toHexString(first.label().clusterId()) + ", from " + first.time() + " to " + last.time()
                     + (tested == null
                             ? ", never tested"
                             : ", tested up to " + tested.revision() + " on " + tested.time())
@@ -38,26 +38,26 @@ public final class BackupListing {
     public static void list(
             BackupStore store,
             Catalog catalog,
-            List<BackupHistory> wanted,
+            List<StoredLineage> wanted,
             Consumer<Range> found,
             Consumer<String> warnings) {
-        List<BackupHistory> histories = new ArrayList<>(wanted);
-        Collections.reverse(histories);
+        List<StoredLineage> lineages = new ArrayList<>(wanted);
+        Collections.reverse(lineages);
         Set<String> heads =
-                catalog.heads().stream().map(BackupHistory::timeline).collect(Collectors.toSet());
-        for (BackupHistory history : histories) {
-            boolean isHead = heads.contains(history.timeline());
-            for (BackupHistory range : ranges(history)) {
+                catalog.heads().stream().map(StoredLineage::timeline).collect(Collectors.toSet());
+        for (StoredLineage lineage : lineages) {
+            boolean isHead = heads.contains(lineage.timeline());
+            for (StoredLineage range : ranges(lineage)) {
                 found.accept(new Range(
                         range.files().get(0),
                         range.last(),
                         range.newestProof().orElse(null),
                         keys(store, range, warnings),
-                        history.timeline(),
+                        lineage.timeline(),
                         !isHead));
             }
             try {
-                var unused = new RestoreTarget.Newest().plan(history);
+                var unused = new RestoreTarget.Newest().plan(lineage);
             } catch (IOException gap) {
                 if (isHead) {
                     warnings.accept(String.valueOf(gap.getMessage()));
@@ -67,20 +67,20 @@ public final class BackupListing {
     }
 
     /** Splits a lineage into restorable ranges, merging backup chains that have no revision missing in between. */
-    private static List<BackupHistory> ranges(BackupHistory history) {
-        List<BackupHistory> ranges = new ArrayList<>();
-        for (List<BackupFile> chain : history.chains()) {
+    private static List<StoredLineage> ranges(StoredLineage lineage) {
+        List<StoredLineage> ranges = new ArrayList<>();
+        for (List<BackupFile> chain : lineage.chains()) {
             boolean joins = !ranges.isEmpty()
                     && ranges.get(ranges.size() - 1).last().revision()
                             >= chain.get(0).revision();
             BackupFile first = (joins ? ranges.remove(ranges.size() - 1).files() : chain).get(0);
-            ranges.add(history.only(file -> file.compareTo(first) >= 0
-                    && file.index() <= BackupHistory.end(chain).index()));
+            ranges.add(lineage.only(file -> file.compareTo(first) >= 0
+                    && file.index() <= StoredLineage.end(chain).index()));
         }
         return ranges;
     }
 
-    private static List<String> keys(BackupStore store, BackupHistory range, Consumer<String> warnings) {
+    private static List<String> keys(BackupStore store, StoredLineage range, Consumer<String> warnings) {
         Set<String> keys = new LinkedHashSet<>();
         if (store instanceof EncryptedStore encrypted) {
             for (BackupFile file : KeySamples.of(range.files())) {

@@ -39,7 +39,7 @@ final class BackupLoop implements AutoCloseable {
     }
 
     /** Triggers the next step now, unless the last step failed. Returns whether it did. */
-    boolean hurry() {
+    boolean wakeUnlessFailing() {
         if (isFailing()) {
             return false;
         }

@@ -37,9 +37,9 @@ public final class BackupTask implements AutoCloseable {
     final KeyCheck keys;
     final StoreProbe probe;
     final SharingCheck sharing;
-    private final BackupLoop follows;
-    private final BackupLoop captures;
-    private final BackupLoop uploads;
+    private final BackupLoop timelineLoop;
+    private final BackupLoop captureLoop;
+    private final BackupLoop uploadLoop;
     private final List<BackupLoop> loops;
 
     /** Creates the task without starting it. Closing the task closes {@code store}. */
@@ -75,17 +75,17 @@ public final class BackupTask implements AutoCloseable {
         keys = new KeyCheck(spool, store, config.testEvery(), restorer, clock);
         probe = new StoreProbe(spool, store, config.changesEvery(), clock);
         sharing = new SharingCheck(store, clock);
-        follows = new BackupLoop("timeline", timelines::follow);
-        captures = new BackupLoop("read-changes", capture::step);
-        uploads = new BackupLoop("save-changes", upload::step);
-        BackupLoop fullUploads = new BackupLoop("save-everything", fulls::step);
+        timelineLoop = new BackupLoop("timeline", timelines::followLeadership);
+        captureLoop = new BackupLoop("read-changes", capture::step);
+        uploadLoop = new BackupLoop("save-changes", upload::step);
+        BackupLoop fullBackupLoop = new BackupLoop("save-everything", fulls::step);
         loops = List.of(
-                follows,
-                captures,
-                uploads,
-                fullUploads,
+                timelineLoop,
+                captureLoop,
+                uploadLoop,
+                fullBackupLoop,
                 new BackupLoop("probe", () -> {
-                    if (uploads.isFailing() || fullUploads.isFailing()) {
+                    if (uploadLoop.isFailing() || fullBackupLoop.isFailing()) {
                         expiry.whileFailing();
                     }
                     if (timeline().isEmpty()) {
@@ -105,7 +105,7 @@ public final class BackupTask implements AutoCloseable {
 
     /** Starts the backup loops. They do not modify the store until {@code mayWrite} returns true. */
     public void start(BooleanSupplier mayWrite) {
-        timelines.await(mayWrite);
+        timelines.setWriteCondition(mayWrite);
         loops.forEach(BackupLoop::start);
     }
 
@@ -130,7 +130,9 @@ public final class BackupTask implements AutoCloseable {
         }
         if (spool.timeline() == null) {
             // This member has just become the backup writer, and must list the store before it captures changes.
-            return follows.hurry() ? PendingChanges.State.AWAITING_STORE : PendingChanges.State.SETTLED;
+            return timelineLoop.wakeUnlessFailing()
+                    ? PendingChanges.State.AWAITING_STORE
+                    : PendingChanges.State.SETTLED;
         }
         long captured = spool.capturedRevision();
         if (captured == ChangeSpool.NO_POSITION) {
@@ -140,10 +142,10 @@ public final class BackupTask implements AutoCloseable {
         if (captured < revision) {
             capture.request(revision);
             // Wake the loop even if its last step failed, since the cause may only have been a leader change.
-            captures.wake();
+            captureLoop.wake();
             return PendingChanges.State.READING;
         }
-        return spool.waitingBytes() > 0 && savedRevision() < revision && uploads.hurry()
+        return spool.waitingBytes() > 0 && savedRevision() < revision && uploadLoop.wakeUnlessFailing()
                 ? PendingChanges.State.AWAITING_STORE
                 : PendingChanges.State.SETTLED;
     }
@@ -165,7 +167,7 @@ public final class BackupTask implements AutoCloseable {
      * Schedules a check that this member's store has the writer's {@link #savedFull}. Returns the file name that the
      * last check found missing, if any. Thread-safe.
      */
-    public Optional<String> lacks(String writersFull) {
+    public Optional<String> checkSharedStore(String writersFull) {
         sharing.expect(writersFull);
         return Optional.of(sharing.missing())
                 .filter(name -> !name.isEmpty() && timeline().isEmpty());
@@ -176,19 +178,19 @@ public final class BackupTask implements AutoCloseable {
     }
 
     /** Lists this cluster's backups on any member, at least back to the last tested full backup. Thread-safe. */
-    public BackupHistory history() throws IOException, InterruptedException {
+    public StoredLineage lineage() throws IOException, InterruptedException {
         List<BackupTimeline> own = member.service().canMark() ? member.ownTimelines() : List.of();
         Catalog catalog = RecentBackups.list(
                 store,
                 own,
                 config.fullEvery(),
                 clock.instant(),
-                (history, full) ->
-                        config.testEvery().isZero() || history.proofOf(full).isPresent());
+                (lineage, full) ->
+                        config.testEvery().isZero() || lineage.proofOf(full).isPresent());
         if (!member.service().canMark()) {
-            return catalog.of(member.clusterId()).heads().stream().findFirst().orElse(catalog.history(""));
+            return catalog.of(member.clusterId()).heads().stream().findFirst().orElse(catalog.lineage(""));
         }
-        return catalog.history(own.isEmpty() ? "" : own.get(own.size() - 1).getId());
+        return catalog.lineage(own.isEmpty() ? "" : own.get(own.size() - 1).getId());
     }
 
     /** Returns the time up to which all writes are backed up, in epoch milliseconds; 0 if unknown. Thread-safe. */
@@ -235,7 +237,7 @@ public final class BackupTask implements AutoCloseable {
         return spool.gaps();
     }
 
-    public int otherHistories() {
+    public int otherLineageCount() {
         return otherLineages().size();
     }
 

@@ -70,7 +70,7 @@ public record Catalog(List<BackupFile> files, List<Proof> proofs, List<TimelineL
      */
     Catalog expandNewest(BackupStore store, String timeline, List<BackupFile> known) throws IOException {
         Catalog forked = expandForks(store);
-        long from = Stream.concat(known.stream(), forked.history(timeline).lastFull(full -> true).stream())
+        long from = Stream.concat(known.stream(), forked.lineage(timeline).lastFull(full -> true).stream())
                 .mapToLong(BackupFile::index)
                 .min()
                 .orElse(0);
@@ -91,7 +91,7 @@ public record Catalog(List<BackupFile> files, List<Proof> proofs, List<TimelineL
 
     private Catalog expand(BackupStore store, Predicate<BackupFile> wanted) throws IOException {
         return files.stream().filter(BackupFile::isSpan).anyMatch(wanted)
-                ? new Catalog(Evidence.reach(() -> Outline.expand(store, files, wanted)), proofs, links)
+                ? new Catalog(Evidence.callOrOutage(() -> Outline.expand(store, files, wanted)), proofs, links)
                 : this;
     }
 
@@ -107,7 +107,7 @@ public record Catalog(List<BackupFile> files, List<Proof> proofs, List<TimelineL
         private final Consumer<BackupFile> files;
         private final List<Proof> proofs = new ArrayList<>();
         private final List<TimelineLink> links = new ArrayList<>();
-        private final Map<BackupFile.History, BackupFile.History> histories = new HashMap<>();
+        private final Map<BackupFile.LineageLabel, BackupFile.LineageLabel> lineages = new HashMap<>();
         private final Map<String, String> timelines = new HashMap<>();
         private final Map<BackupFile.Keys, BackupFile.Keys> keys = new HashMap<>();
 
@@ -127,7 +127,7 @@ public record Catalog(List<BackupFile> files, List<Proof> proofs, List<TimelineL
                     file.time(),
                     file.revision(),
                     file.after(),
-                    histories.computeIfAbsent(file.history(), first -> first),
+                    lineages.computeIfAbsent(file.label(), first -> first),
                     timelines.computeIfAbsent(file.timeline(), first -> first),
                     file.afterIndex(),
                     file.index(),
@@ -141,7 +141,7 @@ public record Catalog(List<BackupFile> files, List<Proof> proofs, List<TimelineL
 
     /** Returns a catalog with only this cluster's backup files. */
     public Catalog of(long clusterId) {
-        return only(file -> file.history().clusterId() == clusterId);
+        return only(file -> file.label().clusterId() == clusterId);
     }
 
     Catalog only(Predicate<BackupFile> wanted) {
@@ -170,18 +170,18 @@ public record Catalog(List<BackupFile> files, List<Proof> proofs, List<TimelineL
      * it starts at or after that one's end, in both time and revision. The lineage of a wiped member never does.
      */
     private List<TimelineLink> format2Links() {
-        Collection<List<BackupFile>> histories = files.stream()
+        Collection<List<BackupFile>> lineages = files.stream()
                 .filter(BackupFile::isFormat2)
                 .collect(Collectors.groupingBy(BackupFile::timeline))
                 .values();
         List<TimelineLink> implied = new ArrayList<>();
-        for (List<BackupFile> older : histories) {
+        for (List<BackupFile> older : lineages) {
             BackupFile end = older.get(older.size() - 1);
-            for (List<BackupFile> newer : histories) {
+            for (List<BackupFile> newer : lineages) {
                 BackupFile start = newer.get(0);
-                if (start.history().clusterId() == end.history().clusterId()
-                        && start.history().begin().isAfter(end.history().begin())
-                        && !start.history().begin().isBefore(end.time())
+                if (start.label().clusterId() == end.label().clusterId()
+                        && start.label().begin().isAfter(end.label().begin())
+                        && !start.label().begin().isBefore(end.time())
                         && start.revision() >= end.revision()) {
                     implied.add(new TimelineLink(start.time(), start.timeline(), false, end.timeline(), end.index()));
                 }
@@ -191,9 +191,9 @@ public record Catalog(List<BackupFile> files, List<Proof> proofs, List<TimelineL
     }
 
     /** Returns the lineage that ends in this timeline: its files, and those of the timelines that it continues. */
-    public BackupHistory history(String timeline) {
+    public StoredLineage lineage(String timeline) {
         Ancestry continued = continued(timeline);
-        return new BackupHistory(
+        return new StoredLineage(
                 timeline,
                 files.stream().filter(continued::includes).toList(),
                 proofs.stream()
@@ -202,7 +202,7 @@ public record Catalog(List<BackupFile> files, List<Proof> proofs, List<TimelineL
     }
 
     /** Returns the lineages that no other lineage continues or replaces, most recently written first. */
-    public List<BackupHistory> heads() {
+    public List<StoredLineage> heads() {
         Map<String, BackupFile> tips = new HashMap<>();
         files.forEach(file -> tips.put(file.timeline(), file));
         Map<BackupFile, Ancestry> heads = new LinkedHashMap<>();
@@ -217,16 +217,16 @@ public record Catalog(List<BackupFile> files, List<Proof> proofs, List<TimelineL
                 heads.put(tip, ancestry);
             }
         }
-        return heads.keySet().stream().map(tip -> history(tip.timeline())).toList();
+        return heads.keySet().stream().map(tip -> lineage(tip.timeline())).toList();
     }
 
     /** Returns all lineages: first the {@link #heads}, then the lineages that they replace. */
-    public List<BackupHistory> histories() {
-        List<BackupHistory> all = new ArrayList<>();
+    public List<StoredLineage> lineages() {
+        List<StoredLineage> all = new ArrayList<>();
         Catalog rest = this;
         while (!rest.files.isEmpty()) {
-            for (BackupHistory head : rest.heads()) {
-                all.add(history(head.timeline()));
+            for (StoredLineage head : rest.heads()) {
+                all.add(lineage(head.timeline()));
                 Ancestry continued = continued(head.timeline());
                 rest = rest.only(file -> !continued.includes(file));
             }
@@ -239,14 +239,14 @@ public record Catalog(List<BackupFile> files, List<Proof> proofs, List<TimelineL
      *
      * @throws IOException if the store has no such timeline, or several lineages continue it
      */
-    public BackupHistory find(String timeline) throws IOException {
-        List<BackupHistory> found = new ArrayList<>();
-        for (BackupHistory history : histories()) {
-            if (history.timeline().equals(timeline)) {
-                return history;
+    public StoredLineage find(String timeline) throws IOException {
+        List<StoredLineage> found = new ArrayList<>();
+        for (StoredLineage lineage : lineages()) {
+            if (lineage.timeline().equals(timeline)) {
+                return lineage;
             }
-            if (continued(history.timeline()).includes(timeline)) {
-                found.add(history);
+            if (continued(lineage.timeline()).includes(timeline)) {
+                found.add(lineage);
             }
         }
         if (found.size() != 1) {

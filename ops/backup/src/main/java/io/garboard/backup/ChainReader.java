@@ -60,14 +60,14 @@ public final class ChainReader {
     }
 
     /** Restores into an empty backend. The other arguments are those of {@link Restore#into}. */
-    public Result restore(RestorePlan plan, StateMachineStorage engine, long bumpRevisions, LongConsumer leftBytes)
+    public Result restore(RestorePlan plan, StateMachineStorage backend, long bumpRevisions, LongConsumer leftBytes)
             throws IOException, StorageException {
-        return restore(plan, engine, bumpRevisions, Long.MAX_VALUE, leftBytes);
+        return restore(plan, backend, bumpRevisions, Long.MAX_VALUE, leftBytes);
     }
 
     private Result restore(
             RestorePlan plan,
-            StateMachineStorage engine,
+            StateMachineStorage backend,
             long bumpRevisions,
             long compactRevisionMax,
             LongConsumer leftBytes)
@@ -77,7 +77,7 @@ public final class ChainReader {
             Restore restore = new Restore(
                             download.parts(), plan.revision(), RestoredEncryption::merge, plan.replacedTimelines())
                     .compacted(work, survivors);
-            var unused = restore.into(engine, bumpRevisions, left -> leftBytes.accept(left + download.leftBytes()));
+            var unused = restore.into(backend, bumpRevisions, left -> leftBytes.accept(left + download.leftBytes()));
             RestorePlan done = plan;
             for (String warning : restore.warnings()) {
                 done = done.warning(warning);
@@ -111,7 +111,7 @@ public final class ChainReader {
 
     /** Returns the compaction revision of the last change file that is restored completely; 0 if there is none. */
     private long lastCompaction(RestorePlan plan) throws IOException {
-        BackupFile last = BackupHistory.end(plan.chain().stream()
+        BackupFile last = StoredLineage.end(plan.chain().stream()
                 .filter(file -> file.isFull() || file.revision() <= plan.revision())
                 .toList());
         if (last.isFull()) {
@@ -142,13 +142,13 @@ public final class ChainReader {
 
     /** Restores into an empty backend, decrypts every value, and computes HashKV as if compacted at a revision. */
     public TestRestore.Restored test(
-            RestorePlan plan, StateMachineStorage engine, long compactRevision, Restore.Decryption decryption)
+            RestorePlan plan, StateMachineStorage backend, long compactRevision, Restore.Decryption decryption)
             throws IOException, StorageException {
         // A compaction creates no revision, so the last file may include one that ran after the member's HashKV.
-        var unused = restore(plan, engine, 0, compactRevision, left -> {});
+        var unused = restore(plan, backend, 0, compactRevision, left -> {});
         EncryptionState.Builder keyring = EncryptionState.newBuilder();
         int hash = Restore.hashKv(
-                engine,
+                backend,
                 compactRevision,
                 plan.revision(),
                 state -> {

@@ -29,20 +29,21 @@ public final class ChainScan {
     }
 
     /** Returns a plan for each full backup, newest first, with its change files up to the next one or to a gap. */
-    public static List<RestorePlan> spans(BackupHistory history) {
+    public static List<RestorePlan> segments(StoredLineage lineage) {
         List<BackupFile> fulls =
-                history.files().stream().filter(BackupFile::isFull).toList();
-        List<RestorePlan> spans = new ArrayList<>();
+                lineage.files().stream().filter(BackupFile::isFull).toList();
+        List<RestorePlan> segments = new ArrayList<>();
         for (int i = fulls.size() - 1; i >= 0; i--) {
             BackupFile full = fulls.get(i);
             long next = i + 1 < fulls.size() ? fulls.get(i + 1).revision() : Long.MAX_VALUE;
-            BackupHistory span = history.only(file -> file.isFull() ? file.compareTo(full) <= 0 : file.after() < next);
-            List<BackupFile> chain = span.newestChain();
-            long revision = BackupHistory.end(chain).revision();
-            spans.add(new RestorePlan(
-                    new RestoreTarget.AtRevision(revision), span, chain, revision, List.of(), List.of()));
+            StoredLineage segment =
+                    lineage.only(file -> file.isFull() ? file.compareTo(full) <= 0 : file.after() < next);
+            List<BackupFile> chain = segment.newestChain();
+            long revision = StoredLineage.end(chain).revision();
+            segments.add(new RestorePlan(
+                    new RestoreTarget.AtRevision(revision), segment, chain, revision, List.of(), List.of()));
         }
-        return spans;
+        return segments;
     }
 
     /**
@@ -53,7 +54,7 @@ public final class ChainScan {
      * @return the plan that was read, with its warnings
      */
     public static RestorePlan read(
-            BackupStore store, RestorePlan span, Predicate<ByteString> wanted, Scratch scratch, Visitor visitor)
+            BackupStore store, RestorePlan segment, Predicate<ByteString> wanted, Scratch scratch, Visitor visitor)
             throws IOException {
         BackupDownload.Opener opener = (name, content) -> {
             try {
@@ -63,7 +64,7 @@ public final class ChainScan {
                 throw new Workspace.NoSpaceException(e.getMessage(), e);
             }
         };
-        RestorePlan plan = span;
+        RestorePlan plan = segment;
         while (true) {
             try (BackupDownload download = new BackupDownload(store, plan.chain(), opener)) {
                 for (BackupFile file : plan.chain()) {

@@ -2,7 +2,7 @@ package io.garboard.backup;
 
 import com.google.protobuf.ByteString;
 import io.garboard.backup.ChangeSpool.Position;
-import io.garboard.backup.ChangeSpool.Waiting;
+import io.garboard.backup.ChangeSpool.QueuedFile;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -49,7 +49,7 @@ final class ChangeCapture {
         var unused = member.revision();
         try (MemberState state = MemberState.after(member.service(), from.file().revision())) {
             if (state.isCompacted()) {
-                spool.giveUp("they were compacted before they could be read");
+                spool.discardAfterGap("they were compacted before they could be read");
             } else if (!from.timeline().isLatestIn(state.info().lineage())) {
                 return;
             } else if (spool.isChanged(from, state.revision(), state.info())) {
@@ -73,7 +73,7 @@ final class ChangeCapture {
             if (from.timeline().mark(file, sha256)) {
                 spool.add(
                         from,
-                        new Waiting(path, file, now, Files.size(path)),
+                        new QueuedFile(path, file, now, Files.size(path)),
                         state.info().digest());
                 done = true;
             }

@@ -29,13 +29,13 @@ final class ChangeSpool {
     record Position(Timeline timeline, BackupFile file) {}
 
     /** A change file that awaits upload. Once it is stored, all writes up to {@code asOf} are backed up. */
-    record Waiting(Path path, BackupFile file, Instant asOf, long sizeBytes) {}
+    record QueuedFile(Path path, BackupFile file, Instant asOf, long sizeBytes) {}
 
     private final Path directory;
     private final long bytesMax;
 
     // Guarded by this.
-    private final ArrayDeque<Waiting> waiting = new ArrayDeque<>();
+    private final ArrayDeque<QueuedFile> waiting = new ArrayDeque<>();
     private @Nullable Position position;
 
     /** The digest of the last captured unversioned tables. If empty, the next capture treats them as changed. */
@@ -126,7 +126,7 @@ final class ChangeSpool {
     }
 
     /** Reports a gap in the backups and discards the queued files, which makes a full backup due. */
-    synchronized void giveUp(String reason) {
+    synchronized void discardAfterGap(String reason) {
         if (position != null) {
             gaps++;
             LOG.error(
@@ -156,7 +156,7 @@ final class ChangeSpool {
     }
 
     /** Queues a change file that follows {@code from}, or deletes it if the spool's position has changed since. */
-    synchronized void add(Position from, Waiting changes, ByteString stateDigest) {
+    synchronized void add(Position from, QueuedFile changes, ByteString stateDigest) {
         if (!from.equals(position)) {
             delete(changes.path());
             return;
@@ -166,7 +166,7 @@ final class ChangeSpool {
         moveTo(new Position(from.timeline(), changes.file()));
         digest = stateDigest;
         if (waitingBytes > bytesMax) {
-            giveUp("the upload queue for the backup store is full (waitingMiB)");
+            discardAfterGap("the upload queue for the backup store is full (waitingMiB)");
         }
     }
 
@@ -178,12 +178,12 @@ final class ChangeSpool {
     }
 
     /** Returns the next file to upload, or null if the queue is empty. */
-    synchronized @Nullable Waiting first() {
+    synchronized @Nullable QueuedFile first() {
         return waiting.peekFirst();
     }
 
     /** Removes an uploaded file from the queue and the local disk, and records it as saved. */
-    synchronized void stored(Waiting changes) {
+    synchronized void markUploaded(QueuedFile changes) {
         if (waiting.remove(changes)) {
             waitingBytes -= changes.sizeBytes();
             delete(changes.path());

@@ -1,6 +1,6 @@
 package io.garboard.backup;
 
-import io.garboard.backup.ChangeSpool.Waiting;
+import io.garboard.backup.ChangeSpool.QueuedFile;
 import io.garboard.spi.backup.BackupStore;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -21,7 +21,7 @@ final class ChangeUpload {
     }
 
     void step() throws IOException {
-        for (Waiting next = spool.first(); next != null; next = spool.first()) {
+        for (QueuedFile next = spool.first(); next != null; next = spool.first()) {
             try (BackupStore.NewFile target = store.create(next.file().name())) {
                 Files.copy(next.path(), target);
                 target.commit();
@@ -32,7 +32,7 @@ final class ChangeUpload {
                 // The spool discarded and deleted this file during the upload.
                 continue;
             }
-            spool.stored(next);
+            spool.markUploaded(next);
             LOG.debug("backup: changes saved: file={}", next.file().name());
         }
     }

@@ -35,9 +35,9 @@ final class ClockOrder {
      * Matches the files whose times must increase with the Raft index. That excludes a full backup that a change file
      * covers: it is dated after a scan of all rows, during which later changes may have been saved.
      */
-    private static Predicate<BackupFile> sequential(BackupHistory history) {
+    private static Predicate<BackupFile> sequential(StoredLineage lineage) {
         TreeMap<Long, BackupFile> changes = new TreeMap<>();
-        history.files().stream().filter(file -> !file.isFull()).forEach(file -> changes.put(file.index(), file));
+        lineage.files().stream().filter(file -> !file.isFull()).forEach(file -> changes.put(file.index(), file));
         return file -> {
             Map.Entry<Long, BackupFile> spanning = changes.ceilingEntry(file.index());
             return !file.isFull() || spanning == null || spanning.getValue().afterIndex() >= file.index();
@@ -49,12 +49,12 @@ final class ClockOrder {
      *
      * @throws AmbiguousRestoreException if a clock jump makes the result uncertain
      */
-    static Optional<BackupFile> lastBy(BackupHistory history, Instant time) throws IOException {
-        Predicate<BackupFile> sequential = sequential(history);
+    static Optional<BackupFile> lastBy(StoredLineage lineage, Instant time) throws IOException {
+        Predicate<BackupFile> sequential = sequential(lineage);
         BackupFile last = null;
         BackupFile newest = null;
         BackupFile contradicting = null;
-        for (BackupFile file : history.files()) {
+        for (BackupFile file : lineage.files()) {
             if (!file.time().isAfter(time)) {
                 contradicting = newest != null && isAhead(newest.time(), file.time()) ? newest : null;
                 // If clock skew has reordered the files, prefer the earlier state, which is safe.
@@ -67,15 +67,15 @@ final class ClockOrder {
             }
         }
         if (contradicting != null) {
-            throw ambiguous(time, choices(history.only(sequential), time));
+            throw ambiguous(time, choices(lineage.only(sequential), time));
         }
         return Optional.ofNullable(last);
     }
 
     /** Throws if the time is ambiguous because a restored cluster's clock was behind the backups it replaced. */
-    static void checkReplaced(Catalog catalog, BackupHistory history, Instant time) throws IOException {
-        BackupFile last = lastBy(history, time).orElse(null);
-        Ancestry own = catalog.continued(history.timeline());
+    static void checkReplaced(Catalog catalog, StoredLineage lineage, Instant time) throws IOException {
+        BackupFile last = lastBy(lineage, time).orElse(null);
+        Ancestry own = catalog.continued(lineage.timeline());
         for (TimelineLink link : catalog.links()) {
             if (last == null
                     || link.continues()
@@ -83,10 +83,10 @@ final class ClockOrder {
                     || link.time().isAfter(last.time())) {
                 continue;
             }
-            BackupHistory replaced = catalog.history(link.parent()).only(file -> file.index() <= link.index());
+            StoredLineage replaced = catalog.lineage(link.parent()).only(file -> file.index() <= link.index());
             if (!replaced.files().isEmpty() && isAhead(replaced.last().time(), last.time())) {
                 List<String> choices = new ArrayList<>(choices(replaced, time));
-                choices.addAll(choices(history, time));
+                choices.addAll(choices(lineage, time));
                 throw ambiguous(time, choices);
             }
         }
@@ -96,15 +96,15 @@ final class ClockOrder {
      * Describes the candidates for a restore to {@code time}: each file after which the clock passed that time or was
      * set back, and the last file.
      */
-    private static List<String> choices(BackupHistory history, Instant time) {
+    private static List<String> choices(StoredLineage lineage, Instant time) {
         List<String> choices = new ArrayList<>();
-        List<BackupFile> files = history.files();
+        List<BackupFile> files = lineage.files();
         for (int i = 0; i < files.size(); i++) {
             BackupFile file = files.get(i);
             BackupFile next = i + 1 < files.size() ? files.get(i + 1) : null;
             if (!file.time().isAfter(time)
                     && (next == null || next.time().isAfter(time) || isAhead(file.time(), next.time()))) {
-                choices.add("--timeline " + history.timeline() + " --to-revision " + file.revision() + ": dated "
+                choices.add("--timeline " + lineage.timeline() + " --to-revision " + file.revision() + ": dated "
                         + file.time() + (next == null ? ", the last file" : ", the next file " + next.time()));
             }
         }
@@ -119,8 +119,8 @@ final class ClockOrder {
     }
 
     /** Whether the successor of {@code file} is dated after a later file, and so may be older than its name says. */
-    static boolean jumpsAheadAfter(BackupHistory history, BackupFile file) {
-        List<BackupFile> later = history.only(sequential(history).and(other -> other.index() > file.index()))
+    static boolean jumpsAheadAfter(StoredLineage lineage, BackupFile file) {
+        List<BackupFile> later = lineage.only(sequential(lineage).and(other -> other.index() > file.index()))
                 .files();
         return later.stream().anyMatch(other -> isAhead(later.get(0).time(), other.time()));
     }
@@ -129,12 +129,12 @@ final class ClockOrder {
      * Returns the time that retention uses for each file. A file that is dated in the future, or before an earlier
      * file, gets the time of the next correctly ordered file, or else {@code now}.
      */
-    static Map<BackupFile, Instant> latestTimes(BackupHistory history, Instant now) {
-        Predicate<BackupFile> sequential = sequential(history);
+    static Map<BackupFile, Instant> latestTimes(StoredLineage lineage, Instant now) {
+        Predicate<BackupFile> sequential = sequential(lineage);
         Map<BackupFile, Instant> times = new HashMap<>();
         List<BackupFile> doubtful = new ArrayList<>();
         Instant newest = Instant.MIN;
-        for (BackupFile file : history.files()) {
+        for (BackupFile file : lineage.files()) {
             Instant time = file.time();
             if (time.isAfter(now) || time.plus(SKEW).isBefore(newest)) {
                 doubtful.add(file);

@@ -52,7 +52,7 @@ public final class EncryptedStore implements BackupStore {
     /** An upper bound on the length of a header line, in bytes. */
     private static final int LINE_MAX = 2 * WrappedKey.BYTES_MAX;
 
-    private record DataKey(String provider, WrappedKey wrapped, StreamingAead cipher, long madeNanos) {}
+    private record DataKey(String provider, WrappedKey wrapped, StreamingAead cipher, long createdNanos) {}
 
     private final BackupStore store;
     private final String provider;
@@ -129,13 +129,13 @@ public final class EncryptedStore implements BackupStore {
         Arrays.fill(unwrap(keys, "the newest backups need", key), (byte) 0);
     }
 
-    private static byte[] unwrap(KeyServices services, String whoNeeds, FileKey key) throws IOException {
+    private static byte[] unwrap(KeyServices services, String errorPrefix, FileKey key) throws IOException {
         return Evidence.unwrap(services, () -> {
             try {
                 return services.unwrap(key.provider(), key.wrapped(), CONTEXT);
             } catch (KeyServiceException e) {
                 throw new IOException(
-                        whoNeeds + " key " + key.wrapped().keyId() + " of key service '" + key.provider() + "': "
+                        errorPrefix + " key " + key.wrapped().keyId() + " of key service '" + key.provider() + "': "
                                 + e.getMessage(),
                         e);
             }
@@ -166,8 +166,8 @@ public final class EncryptedStore implements BackupStore {
                     key.wrapped().keyId(),
                     Base64.getEncoder().encodeToString(key.wrapped().bytes()));
             target.write((String.join("\n", header) + "\n").getBytes(UTF_8));
-            EncryptedFile file =
-                    new EncryptedFile(target, key.cipher().newEncryptingStream(kept(target), bound(header, name)));
+            EncryptedFile file = new EncryptedFile(
+                    target, key.cipher().newEncryptingStream(nonClosing(target), associatedData(header, name)));
             done = true;
             return file;
         } catch (GeneralSecurityException e) {
@@ -179,12 +179,12 @@ public final class EncryptedStore implements BackupStore {
         }
     }
 
-    private static byte[] bound(List<String> header, String name) {
+    private static byte[] associatedData(List<String> header, String name) {
         return (String.join("\n", header) + "\n" + name + SUFFIX).getBytes(UTF_8);
     }
 
     /** Wraps a stream so that closing the wrapper leaves it open. */
-    private static OutputStream kept(OutputStream target) {
+    private static OutputStream nonClosing(OutputStream target) {
         return new OutputStream() {
             @Override
             public void write(int value) throws IOException {
@@ -234,7 +234,7 @@ public final class EncryptedStore implements BackupStore {
     /** Returns the data key for new files. It is rotated hourly, unless the key service is unavailable. */
     private synchronized DataKey writingKey() throws IOException {
         DataKey key = writing;
-        if (key != null && System.nanoTime() - key.madeNanos() < KEY_AGE_NANOS) {
+        if (key != null && System.nanoTime() - key.createdNanos() < KEY_AGE_NANOS) {
             return key;
         }
         try {
@@ -292,7 +292,8 @@ public final class EncryptedStore implements BackupStore {
         InputStream file = new BufferedInputStream(stored, 1 << 16);
         try {
             List<String> header = header(file, name);
-            return readingKey(name, header.get(1), wrappedKey(header)).newDecryptingStream(file, bound(header, name));
+            return readingKey(name, header.get(1), wrappedKey(header))
+                    .newDecryptingStream(file, associatedData(header, name));
         } catch (GeneralSecurityException | IllegalArgumentException e) {
             throw new IOException(name + " is corrupt: " + e.getMessage(), e);
         }

@@ -69,7 +69,7 @@ public final class Evidence {
     }
 
     /** Runs a call, such as a listing, and reports any failure as an {@link OutageException}. */
-    static <T> T reach(Call<T> call) throws OutageException {
+    static <T> T callOrOutage(Call<T> call) throws OutageException {
         try {
             return call.run();
         } catch (IOException | RuntimeException e) {
@@ -97,22 +97,22 @@ public final class Evidence {
                     throw e;
                 } catch (IOException e) {
                     if (isRepeat) {
-                        throw verdict(store, owner, transfer, e);
+                        throw classifyFailure(store, owner, transfer, e);
                     }
                 }
             }
         }
     }
 
-    private static IOException verdict(BackupStore store, BackupFile owner, Transfer transfer, IOException failure)
-            throws OutageException {
+    private static IOException classifyFailure(
+            BackupStore store, BackupFile owner, Transfer transfer, IOException failure) throws OutageException {
         if (failure instanceof MissingKeyException) {
             return new UnreadableBackupException(owner, failure);
         }
         long arrivedBytes = transfer.drain();
-        OptionalLong listedBytes = reach(() -> StoreListing.size(store, transfer.name));
+        OptionalLong listedBytes = callOrOutage(() -> StoreListing.size(store, transfer.name));
         // A completely empty store is probably an unmounted volume, so it does not prove that the file is lost.
-        if (listedBytes.isEmpty() && !reach(() -> StoreListing.isEmpty(store))) {
+        if (listedBytes.isEmpty() && !callOrOutage(() -> StoreListing.isEmpty(store))) {
             return new UnreadableBackupException(owner, "it is missing");
         }
         if (transfer.failure == null && arrivedBytes == listedBytes.orElse(-1)) {

@@ -67,14 +67,14 @@ final class Expiry {
             catalog = catalog.with(new TimelineLink(now, NEXT_TIMELINE, true, own.getId(), own.getIndex()));
         }
         catalog = catalog.expandNewest(store, NEXT_TIMELINE, List.of());
-        BackupHistory history = catalog.history(NEXT_TIMELINE);
-        BackupFile newest = history.lastFull(full -> true).orElse(null);
+        StoredLineage lineage = catalog.lineage(NEXT_TIMELINE);
+        BackupFile newest = lineage.lastFull(full -> true).orElse(null);
         if (newest == null) {
             interval.begin(now);
             return;
         }
         Duration extension = jumps(catalog, NEXT_TIMELINE, failingSince);
-        if (!config.testEvery().isZero() && history.proofOf(newest).isEmpty()) {
+        if (!config.testEvery().isZero() && lineage.proofOf(newest).isEmpty()) {
             // The newest full backup is untested. Extend the retention window over it, to keep the previous chain.
             Duration age = Duration.between(newest.time(), now).plusSeconds(1);
             extension = Collections.max(
@@ -98,12 +98,12 @@ final class Expiry {
 
     private void delete(Catalog catalog, String timeline, Instant now, Duration extension) throws IOException {
         interval.begin(clock.instant());
-        List<String> superfluous = config.retention().plus(extension).superfluous(catalog, timeline, now);
+        List<String> expired = config.retention().plus(extension).expired(catalog, timeline, now);
         Map<String, BackupFile> spans = catalog.files().stream()
                 .filter(BackupFile::isSpan)
                 .collect(Collectors.toMap(BackupFile::name, span -> span));
         int deleted = 0;
-        for (String entry : superfluous) {
+        for (String entry : expired) {
             BackupFile span = spans.get(entry);
             for (String name : span == null
                     ? List.of(entry)

@@ -69,7 +69,7 @@ final class FullBackup {
     }
 
     void step() throws IOException, InterruptedException {
-        if (!keeper.isChosen()) {
+        if (!keeper.isWriter()) {
             fail(takeRequests(), new IOException(OTHER_MEMBER));
             return;
         }

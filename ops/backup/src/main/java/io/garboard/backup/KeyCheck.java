@@ -18,7 +18,7 @@ final class KeyCheck {
 
     private static final Logger LOG = LoggerFactory.getLogger(KeyCheck.class);
 
-    private static final Duration AFTER_TROUBLE = Duration.ofMinutes(10);
+    private static final Duration RECHECK_INTERVAL = Duration.ofMinutes(10);
 
     private final ChangeSpool spool;
     private final BackupStore store;
@@ -52,7 +52,7 @@ final class KeyCheck {
             interval.end();
             return;
         }
-        Duration length = unreadable == 0 || every.compareTo(AFTER_TROUBLE) < 0 ? every : AFTER_TROUBLE;
+        Duration length = unreadable == 0 || every.compareTo(RECHECK_INTERVAL) < 0 ? every : RECHECK_INTERVAL;
         // Check at once after a new gap in the backups, since StoreProbe may have found a lost key.
         long gaps = spool.gaps();
         if (gaps == seenGaps && !interval.isOver(length, clock.instant())) {
@@ -60,10 +60,10 @@ final class KeyCheck {
         }
         int count = 0;
         int archived = 0;
-        for (BackupHistory history : histories(timeline, started || gaps != seenGaps)) {
-            for (BackupFile file : KeySamples.of(history.files())) {
+        for (StoredLineage lineage : lineages(timeline, started || gaps != seenGaps)) {
+            for (BackupFile file : KeySamples.of(lineage.files())) {
                 try {
-                    if (!check(history, file)) {
+                    if (!check(lineage, file)) {
                         archived++;
                     }
                 } catch (UnreadableBackupException e) {
@@ -89,28 +89,28 @@ final class KeyCheck {
      * Returns the lineages to check. Unless {@code all} is set, a large store yields only its oldest files, whose keys
      * are the first to be retired.
      */
-    private List<BackupHistory> histories(Timeline timeline, boolean all) throws IOException {
+    private List<StoredLineage> lineages(Timeline timeline, boolean all) throws IOException {
         BackupStore.Page oldest = store.listAfter("");
         boolean isWhole = oldest.resumeAfter().isEmpty();
         Catalog catalog = all && !isWhole ? Catalog.outline(store) : Catalog.of(oldest);
         return catalog.only(
                         all || isWhole
                                 ? catalog.ancestry(timeline.id())::includes
-                                : file -> file.history().equals(timeline.history()))
-                .histories();
+                                : file -> file.label().equals(timeline.label()))
+                .lineages();
     }
 
     /**
      * Checks the keys of a backup file and of its self-test proof. Returns false if either is in archive storage. The
      * other is still checked, since small proofs often stay readable.
      */
-    private boolean check(BackupHistory history, BackupFile file) throws IOException {
+    private boolean check(StoredLineage lineage, BackupFile file) throws IOException {
         boolean isChecked = true;
         if (store instanceof EncryptedStore) {
             // Opening the file unwraps its data key, so no content needs to be read.
             isChecked = readUnlessArchived(file, file.name(), content -> true);
         }
-        Proof proof = history.keyringOf(file).orElse(null);
+        Proof proof = lineage.keyringOf(file).orElse(null);
         if (proof != null) {
             isChecked &= readUnlessArchived(file, proof.name(), keyring -> {
                 restorer.unwrap(ByteString.readFrom(keyring));

@@ -60,8 +60,8 @@ final class MemberState implements AutoCloseable {
     ByteString writeTo(OutputStream target) throws IOException, InterruptedException {
         GZIPOutputStream compressed = new FastGzip(target);
         ByteString last = ByteString.EMPTY;
-        for (SnapshotResponse piece = first; piece != null; piece = next()) {
-            last = piece.getBlob();
+        for (SnapshotResponse chunk = first; chunk != null; chunk = next()) {
+            last = chunk.getBlob();
             last.writeTo(compressed);
         }
         compressed.finish();
@@ -71,10 +71,10 @@ final class MemberState implements AutoCloseable {
     /** Waits for the next chunk. Returns null at the end, or if the requested revisions have been compacted. */
     private @Nullable SnapshotResponse next() throws IOException, InterruptedException {
         while (true) {
-            SnapshotResponse piece = stream.poll();
+            SnapshotResponse chunk = stream.poll();
             EtcdError failure = stream.failure();
-            if (piece != null || stream.isComplete() || failure == EtcdError.COMPACTED) {
-                return piece;
+            if (chunk != null || stream.isComplete() || failure == EtcdError.COMPACTED) {
+                return chunk;
             }
             if (failure != null) {
                 throw new IOException("failed to take a snapshot of the member: " + failure.text());

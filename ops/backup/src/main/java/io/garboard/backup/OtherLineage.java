@@ -8,11 +8,11 @@ package io.garboard.backup;
 public record OtherLineage(String timeline, String description, String ownTimeline, boolean isAhead) {
 
     static OtherLineage of(Catalog catalog, String timeline, String own, long clusterId) {
-        BackupHistory other = catalog.history(timeline);
+        StoredLineage other = catalog.lineage(timeline);
         BackupFile end = other.last();
         Ancestry theirs = catalog.ancestry(timeline);
         // A clone also has writes that this cluster lacks, but its backups overlap in time with this cluster's.
-        boolean isAhead = end.history().clusterId() == clusterId
+        boolean isAhead = end.label().clusterId() == clusterId
                 && catalog.files().stream()
                         .filter(catalog.ancestry(own)::includes)
                         .allMatch(file -> theirs.includes(file)

@@ -81,7 +81,7 @@ final class Outline {
                         next.time(),
                         next.revision(),
                         span.after(),
-                        next.history(),
+                        next.label(),
                         next.timeline(),
                         span.afterIndex(),
                         next.index(),

@@ -1,6 +1,6 @@
 package io.garboard.backup;
 
-import io.garboard.backup.BackupFile.History;
+import io.garboard.backup.BackupFile.LineageLabel;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Objects;
@@ -16,10 +16,10 @@ import java.util.regex.Pattern;
  * @param timeline the timeline of the last restored file
  * @param index the Raft index of the last restored file
  */
-public record Proof(Instant time, long revision, Instant fullTime, History history, String timeline, long index) {
+public record Proof(Instant time, long revision, Instant fullTime, LineageLabel label, String timeline, long index) {
     private static final Pattern NAME =
             Pattern.compile("(" + BackupFile.TIME_FORM + ")_r(\\d{1,18})_proven-from-(" + BackupFile.TIME_FORM + ")_("
-                    + BackupFile.HISTORY_FORM + ")(?:_tl-(" + BackupFile.TIMELINE_FORM + ")_i(\\d{1,18}))?");
+                    + BackupFile.LABEL_FORM + ")(?:_tl-(" + BackupFile.TIMELINE_FORM + ")_i(\\d{1,18}))?");
 
     public Proof {
         time = time.truncatedTo(ChronoUnit.SECONDS);
@@ -34,19 +34,19 @@ public record Proof(Instant time, long revision, Instant fullTime, History histo
                         BackupFile.instant(matcher.group(1)),
                         Long.parseLong(matcher.group(2)),
                         BackupFile.instant(matcher.group(3)),
-                        History.parse(matcher.group(4)),
+                        LineageLabel.parse(matcher.group(4)),
                         Objects.requireNonNullElse(matcher.group(5), matcher.group(4)),
                         Long.parseLong(Objects.requireNonNullElse(matcher.group(6), matcher.group(2)))));
     }
 
     /** Returns the proof's file name in the backup store. */
     public String name() {
-        return BackupFile.text(time) + "_r" + revision + "_proven-from-" + BackupFile.text(fullTime) + "_" + history
-                + (timeline.equals(history.toString()) ? "" : "_tl-" + timeline + "_i" + index);
+        return BackupFile.text(time) + "_r" + revision + "_proven-from-" + BackupFile.text(fullTime) + "_" + label
+                + (timeline.equals(label.toString()) ? "" : "_tl-" + timeline + "_i" + index);
     }
 
     /** Whether the self-test started from this full backup. */
     boolean isOf(BackupFile full) {
-        return full.isFull() && full.time().equals(fullTime) && full.history().equals(history);
+        return full.isFull() && full.time().equals(fullTime) && full.label().equals(label);
     }
 }

@@ -28,7 +28,7 @@ final class RecentBackups {
             List<BackupTimeline> own,
             Duration fullEvery,
             Instant now,
-            BiPredicate<BackupHistory, BackupFile> wanted)
+            BiPredicate<StoredLineage, BackupFile> wanted)
             throws IOException {
         BackupStore.Page oldest = store.listAfter("");
         if (oldest.resumeAfter().isEmpty()) {
@@ -39,12 +39,12 @@ final class RecentBackups {
                     MARGIN, fullEvery.plus(MARGIN), fullEvery.multipliedBy(2).plus(MARGIN))) {
                 Instant since = now.minus(age);
                 Catalog recent = Catalog.since(store, since.minus(MARGIN));
-                BackupHistory history = recent.history(own.get(own.size() - 1).getId());
-                if (history.files().stream().anyMatch(file -> ClockOrder.isAhead(file.time(), now))) {
+                StoredLineage lineage = recent.lineage(own.get(own.size() - 1).getId());
+                if (lineage.files().stream().anyMatch(file -> ClockOrder.isAhead(file.time(), now))) {
                     // The clock was set back, so the newest files may sort anywhere. List the whole store.
                     break;
                 }
-                if (history.lastFull(full -> !full.time().isBefore(since) && wanted.test(history, full))
+                if (lineage.lastFull(full -> !full.time().isBefore(since) && wanted.test(lineage, full))
                         .isPresent()) {
                     return recent;
                 }
@@ -61,7 +61,7 @@ final class RecentBackups {
                 .min(Comparator.naturalOrder())
                 .orElse(now);
         Catalog recent = Catalog.since(store, since.minus(MARGIN)).expandNewest(store, timeline, known);
-        return new HashSet<>(recent.history(timeline).files()).containsAll(known)
+        return new HashSet<>(recent.lineage(timeline).files()).containsAll(known)
                 ? recent
                 : Catalog.outline(store).expandNewest(store, timeline, known);
     }

@@ -19,7 +19,7 @@ import java.util.stream.Stream;
  */
 public record RestorePlan(
         RestoreTarget target,
-        BackupHistory history,
+        StoredLineage lineage,
         List<BackupFile> chain,
         long revision,
         List<BackupFile> replaced,
@@ -30,18 +30,18 @@ public record RestorePlan(
      * @param candidates the lineages to search; the lineages that they replace are searched too
      * @throws IOException if no lineage has the target, several have different states for it, or files are missing
      */
-    public static RestorePlan of(Catalog catalog, List<BackupHistory> candidates, RestoreTarget target)
+    public static RestorePlan of(Catalog catalog, List<StoredLineage> candidates, RestoreTarget target)
             throws IOException {
         if (candidates.stream()
-                        .map(history -> history.last().history().clusterId())
+                        .map(lineage -> lineage.last().label().clusterId())
                         .distinct()
                         .count()
                 > 1) {
             throw ambiguous("several clusters: say which with --cluster or --timeline", candidates);
         }
-        List<BackupHistory> sources = new ArrayList<>();
-        List<BackupHistory> heads = new ArrayList<>();
-        for (BackupHistory candidate : candidates) {
+        List<StoredLineage> sources = new ArrayList<>();
+        List<StoredLineage> heads = new ArrayList<>();
+        for (StoredLineage candidate : candidates) {
             if (sources.addAll(search(catalog, candidate, target))) {
                 heads.add(candidate);
             }
@@ -60,17 +60,17 @@ public record RestorePlan(
         }
         RestorePlan plan = target.plan(sources.get(0));
         List<BackupFile> replaced = heads.size() == 1 ? List.of(heads.get(0).last()) : List.of();
-        return new RestorePlan(target, plan.history, plan.chain, plan.revision, replaced, plan.warnings)
+        return new RestorePlan(target, plan.lineage, plan.chain, plan.revision, replaced, plan.warnings)
                 .warnOfSuccessors(catalog);
     }
 
     /** Returns the lineage if it contains the target, or else the nearest replaced lineages that do. */
-    private static List<BackupHistory> search(Catalog catalog, BackupHistory history, RestoreTarget target) {
-        if (target.isIn(history)) {
-            return List.of(history);
+    private static List<StoredLineage> search(Catalog catalog, StoredLineage lineage, RestoreTarget target) {
+        if (target.isIn(lineage)) {
+            return List.of(lineage);
         }
-        Ancestry all = catalog.ancestry(history.timeline());
-        Ancestry own = catalog.continued(history.timeline());
+        Ancestry all = catalog.ancestry(lineage.timeline());
+        Ancestry own = catalog.continued(lineage.timeline());
         Catalog earlier = catalog.only(file -> all.includes(file) && !own.includes(file));
         return earlier.heads().stream()
                 .flatMap(head -> search(earlier, head, target).stream())
@@ -78,10 +78,10 @@ public record RestorePlan(
     }
 
     /** Whether all lineages restore the target from the same files, as they do before the point where they fork. */
-    private static boolean agree(List<BackupHistory> sources, RestoreTarget target) {
+    private static boolean agree(List<StoredLineage> sources, RestoreTarget target) {
         Set<List<BackupFile>> chains = new HashSet<>();
         try {
-            for (BackupHistory source : sources) {
+            for (StoredLineage source : sources) {
                 chains.add(target.plan(source).chain);
             }
         } catch (IOException gap) {
@@ -90,19 +90,19 @@ public record RestorePlan(
         return chains.size() == 1;
     }
 
-    private static IOException ambiguous(String what, List<BackupHistory> histories) {
+    private static IOException ambiguous(String what, List<StoredLineage> lineages) {
         return new AmbiguousRestoreException(
                 "the store has backups of " + what,
-                histories.stream().map(BackupHistory::describe).toList());
+                lineages.stream().map(StoredLineage::describe).toList());
     }
 
     private RestorePlan warnOfSuccessors(Catalog catalog) {
         if (!(target instanceof RestoreTarget.Newest)) {
             return this;
         }
-        for (BackupHistory head : catalog.heads()) {
-            if (!head.timeline().equals(history.timeline())
-                    && catalog.ancestry(head.timeline()).includes(history.last())) {
+        for (StoredLineage head : catalog.heads()) {
+            if (!head.timeline().equals(lineage.timeline())
+                    && catalog.ancestry(head.timeline()).includes(lineage.last())) {
                 return warning("this is not the cluster's newest state: it was replaced by " + head.describe());
             }
         }
@@ -110,7 +110,7 @@ public record RestorePlan(
         return catalog.links().stream()
                 .filter(link -> link.parent().equals(end().timeline())
                         && link.index() >= end().index()
-                        && end().equals(history.last()))
+                        && end().equals(lineage.last()))
                 .filter(link -> catalog.files().stream()
                         .noneMatch(file -> file.timeline().equals(link.child())))
                 .findFirst()
@@ -122,9 +122,9 @@ public record RestorePlan(
     /** Returns a warning if the target time is after the last backup file, so that earlier writes may be missing. */
     public Optional<String> shortfall() {
         if (target instanceof RestoreTarget.AtTime at
-                && end().equals(history.last())
+                && end().equals(lineage.last())
                 && end().time().isBefore(at.time())) {
-            return Optional.of("the backups of timeline " + history.timeline() + " end at " + end().time()
+            return Optional.of("the backups of timeline " + lineage.timeline() + " end at " + end().time()
                     + " (revision " + end().revision() + "), before " + at.time());
         }
         return Optional.empty();
@@ -142,7 +142,7 @@ public record RestorePlan(
     }
 
     public BackupFile end() {
-        return BackupHistory.end(chain);
+        return StoredLineage.end(chain);
     }
 
     /** Returns this plan with each {@linkplain Outline span} in its chain replaced by the actual change files. */
@@ -151,15 +151,15 @@ public record RestorePlan(
         if (spans.isEmpty()) {
             return this;
         }
-        BackupHistory listed = new BackupHistory(
-                history.timeline(),
-                Evidence.reach(() -> Outline.expand(store, history.files(), spans::contains)),
-                history.proofs());
+        StoredLineage listed = new StoredLineage(
+                lineage.timeline(),
+                Evidence.callOrOutage(() -> Outline.expand(store, lineage.files(), spans::contains)),
+                lineage.proofs());
         List<BackupFile> files = listed.only(
                         file -> file.equals(chain.get(0)) || (!file.isFull() && file.index() <= end().index()))
                 .newestChain();
-        if (BackupHistory.end(files).index() < end().index()) {
-            throw new IOException("the files after " + BackupHistory.end(files).name() + " have just been deleted");
+        if (StoredLineage.end(files).index() < end().index()) {
+            throw new IOException("the files after " + StoredLineage.end(files).name() + " have just been deleted");
         }
         return new RestorePlan(target, listed, files, revision, replaced, warnings);
     }
@@ -167,7 +167,7 @@ public record RestorePlan(
     RestorePlan warning(String text) {
         return new RestorePlan(
                 target,
-                history,
+                lineage,
                 chain,
                 revision,
                 replaced,
@@ -180,13 +180,13 @@ public record RestorePlan(
      * @throws IOException if there is none. The message names the file, and the newest restorable state before it
      */
     public RestorePlan avoiding(UnreadableBackupException failure) throws IOException {
-        BackupHistory rest = history.only(file -> !file.equals(failure.file()));
+        StoredLineage rest = lineage.only(file -> !file.equals(failure.file()));
         List<BackupFile> intact =
                 rest.only(file -> file.index() <= end().index()).newestChain();
         boolean byRevision = target instanceof RestoreTarget.AtRevision;
         List<BackupFile> other = byRevision ? rest.chainTo(revision) : intact;
-        if (other.isEmpty() || (!byRevision && BackupHistory.end(other).index() < end().index())) {
-            throw new IOException(failure.getMessage() + ". " + alternative(history, intact), failure);
+        if (other.isEmpty() || (!byRevision && StoredLineage.end(other).index() < end().index())) {
+            throw new IOException(failure.getMessage() + ". " + alternative(lineage, intact), failure);
         }
         RestorePlan plan = new RestorePlan(target, rest, other, revision, replaced, warnings)
                 .warning(failure.getMessage() + ". Using the chain from "
@@ -197,12 +197,12 @@ public record RestorePlan(
                         + ": changes to users, authentication and leases in between are lost");
     }
 
-    static String alternative(BackupHistory history, List<BackupFile> intact) {
+    static String alternative(StoredLineage lineage, List<BackupFile> intact) {
         if (intact.isEmpty()) {
             return "See garboard backup list for what can be restored";
         }
-        BackupFile end = BackupHistory.end(intact);
-        return "To restore the state before it, as of " + end.time() + ", give --timeline " + history.timeline()
+        BackupFile end = StoredLineage.end(intact);
+        return "To restore the state before it, as of " + end.time() + ", give --timeline " + lineage.timeline()
                 + " --to-revision " + end.revision();
     }
 }

@@ -34,41 +34,41 @@ public record Retention(Duration all, Duration daily, Duration weekly, Duration 
      * Returns the names of the files that the writer of a timeline may delete. Only that timeline and its ancestors are
      * considered, and files that another current lineage ({@link Catalog#heads}) needs are kept.
      */
-    List<String> superfluous(Catalog store, String timeline, Instant now) {
+    List<String> expired(Catalog store, String timeline, Instant now) {
         Instant keepFrom = now.minus(all);
         Ancestry ancestry = store.ancestry(timeline);
         Ancestry own = store.continued(timeline);
         Catalog catalog = store.only(ancestry::includes);
         Set<BackupFile> kept = windows(catalog, timeline, now);
-        for (BackupHistory head : store.heads()) {
+        for (StoredLineage head : store.heads()) {
             kept.addAll(window(head, now));
             head.files().stream().filter(file -> !own.includes(file)).forEach(kept::add);
         }
-        List<BackupHistory> histories = catalog.histories();
-        kept.addAll(newestProven(histories));
-        kept.addAll(firsts(histories, now, daily, LocalDate::toEpochDay));
-        kept.addAll(firsts(
-                histories,
+        List<StoredLineage> lineages = catalog.lineages();
+        kept.addAll(newestProven(lineages));
+        kept.addAll(firstFullBackups(lineages, now, daily, LocalDate::toEpochDay));
+        kept.addAll(firstFullBackups(
+                lineages,
                 now,
                 weekly,
                 day -> 100L * day.get(IsoFields.WEEK_BASED_YEAR) + day.get(IsoFields.WEEK_OF_WEEK_BASED_YEAR)));
-        kept.addAll(firsts(histories, now, monthly, day -> 100L * day.getYear() + day.getMonthValue()));
+        kept.addAll(firstFullBackups(lineages, now, monthly, day -> 100L * day.getYear() + day.getMonthValue()));
         Catalog left = store.only(file -> kept.contains(file) || !ancestry.includes(file));
-        List<String> superfluous = new ArrayList<>();
+        List<String> expired = new ArrayList<>();
         catalog.files().stream()
                 .filter(file -> !kept.contains(file))
                 .map(BackupFile::name)
-                .forEach(superfluous::add);
-        Set<Proof> keyrings = histories.stream()
-                .flatMap(history -> history.files().stream()
+                .forEach(expired::add);
+        Set<Proof> keyrings = lineages.stream()
+                .flatMap(lineage -> lineage.files().stream()
                         .filter(file -> file.isFull() && kept.contains(file))
-                        .flatMap(full -> history.keyringOf(full).stream()))
+                        .flatMap(full -> lineage.keyringOf(full).stream()))
                 .collect(Collectors.toSet());
         for (Proof proof : store.proofs()) {
             if (ancestry.includes(proof.timeline(), proof.index())
                     && !keyrings.contains(proof)
                     && left.files().stream().noneMatch(proof::isOf)) {
-                superfluous.add(proof.name());
+                expired.add(proof.name());
             }
         }
         // Delete links last. Without them, the files left by an interrupted run would look like another lineage.
@@ -80,10 +80,10 @@ public record Retention(Duration all, Duration daily, Duration weekly, Duration 
             if (ancestry.includes(link.child())
                     && link.time().isBefore(keepFrom)
                     && stored.stream().noneMatch(left.ancestry(link.parent())::includes)) {
-                superfluous.add(link.name());
+                expired.add(link.name());
             }
         }
-        return superfluous;
+        return expired;
     }
 
     /**
@@ -91,54 +91,54 @@ public record Retention(Duration all, Duration daily, Duration weekly, Duration 
      * full backup covers the start of the window.
      */
     private Set<BackupFile> windows(Catalog ancestors, String timeline, Instant now) {
-        List<BackupHistory> histories = ancestors.histories();
-        Instant covered = histories.stream()
-                .flatMap(history -> ClockOrder.latestTimes(history, now).entrySet().stream())
+        List<StoredLineage> lineages = ancestors.lineages();
+        Instant covered = lineages.stream()
+                .flatMap(lineage -> ClockOrder.latestTimes(lineage, now).entrySet().stream())
                 .filter(file -> file.getKey().isFull() && !file.getValue().isAfter(now.minus(all)))
                 .map(Map.Entry::getValue)
                 .max(Comparator.naturalOrder())
                 .orElse(Instant.MIN);
-        Set<BackupFile> kept = new HashSet<>(window(ancestors.history(timeline), now));
-        for (BackupHistory history : histories) {
-            if (!ClockOrder.latestTimes(history, now)
-                    .getOrDefault(history.last(), now)
+        Set<BackupFile> kept = new HashSet<>(window(ancestors.lineage(timeline), now));
+        for (StoredLineage lineage : lineages) {
+            if (!ClockOrder.latestTimes(lineage, now)
+                    .getOrDefault(lineage.last(), now)
                     .isBefore(covered)) {
-                kept.addAll(window(history, now));
+                kept.addAll(window(lineage, now));
             }
         }
         return kept;
     }
 
     /** Returns the last full backup before the retention window and all later files, in Raft index order. */
-    private List<BackupFile> window(BackupHistory history, Instant now) {
-        Map<BackupFile, Instant> times = ClockOrder.latestTimes(history, now);
-        return history.lastFull(full -> !times.getOrDefault(full, now).isAfter(now.minus(all)))
-                .map(first -> history.only(file -> file.compareTo(first) >= 0))
-                .orElse(history)
+    private List<BackupFile> window(StoredLineage lineage, Instant now) {
+        Map<BackupFile, Instant> times = ClockOrder.latestTimes(lineage, now);
+        return lineage.lastFull(full -> !times.getOrDefault(full, now).isAfter(now.minus(all)))
+                .map(first -> lineage.only(file -> file.compareTo(first) >= 0))
+                .orElse(lineage)
                 .files();
     }
 
-    private static List<BackupFile> newestProven(List<BackupHistory> histories) {
-        return histories.stream()
-                .flatMap(history -> history.newestProof().map(history::chainOf).stream())
+    private static List<BackupFile> newestProven(List<StoredLineage> lineages) {
+        return lineages.stream()
+                .flatMap(lineage -> lineage.newestProof().map(lineage::chainOf).stream())
                 .findFirst()
                 .orElse(List.of());
     }
 
     /** Returns each period's first full backup per lineage, so an obsolete lineage cannot displace the live one. */
-    private static List<BackupFile> firsts(
-            List<BackupHistory> histories, Instant now, Duration keep, Function<LocalDate, Long> period) {
-        return histories.stream()
-                .flatMap(history -> firsts(history, now, keep, period).stream())
+    private static List<BackupFile> firstFullBackups(
+            List<StoredLineage> lineages, Instant now, Duration keep, Function<LocalDate, Long> period) {
+        return lineages.stream()
+                .flatMap(lineage -> firstFullBackups(lineage, now, keep, period).stream())
                 .toList();
     }
 
     /** Returns the first full backup of each period, among those that are younger than {@code keep}. */
-    private static List<BackupFile> firsts(
-            BackupHistory history, Instant now, Duration keep, Function<LocalDate, Long> period) {
-        Map<BackupFile, Instant> times = ClockOrder.latestTimes(history, now);
+    private static List<BackupFile> firstFullBackups(
+            StoredLineage lineage, Instant now, Duration keep, Function<LocalDate, Long> period) {
+        Map<BackupFile, Instant> times = ClockOrder.latestTimes(lineage, now);
         Set<Long> periods = new HashSet<>();
-        return history.files().stream()
+        return lineage.files().stream()
                 .filter(file -> file.isFull() && times.getOrDefault(file, now).isAfter(now.minus(keep)))
                 .filter(file -> periods.add(period.apply(LocalDate.ofInstant(file.time(), ZoneOffset.UTC))))
                 .toList();

@@ -40,7 +40,7 @@ final class SavedChain {
 
     private boolean auditPending;
     /** Whether {@link #outgrown} is up to date. */
-    private boolean weighed;
+    private boolean outgrownKnown;
 
     private boolean outgrown;
 
@@ -84,7 +84,7 @@ final class SavedChain {
             newestIndex = files.last().index();
             confirmed = files.last().time().minusSeconds(1);
         }
-        chain = new BackupHistory("", List.copyOf(files), List.of()).newestChain();
+        chain = new StoredLineage("", List.copyOf(files), List.of()).newestChain();
         if (!chain.isEmpty()) {
             files.headSet(chain.get(0)).clear();
         }
@@ -92,14 +92,14 @@ final class SavedChain {
         if (sizes.size() > files.size()) {
             sizes.keySet().retainAll(files);
         }
-        weighed = false;
+        outgrownKnown = false;
     }
 
     /** Whether the change files are large enough to warrant a new full backup. Asks the store for unknown sizes. */
     boolean isOutgrown(BackupStore store) throws IOException {
         List<BackupFile> unknown;
         synchronized (this) {
-            if (weighed) {
+            if (outgrownKnown) {
                 return outgrown;
             }
             unknown = chain.stream().filter(file -> !sizes.containsKey(file)).toList();
@@ -107,12 +107,12 @@ final class SavedChain {
         Map<BackupFile, Long> listed = StoreListing.sizes(store, unknown);
         synchronized (this) {
             sizes.putAll(listed);
-            weighed = sizes.keySet().containsAll(chain);
+            outgrownKnown = sizes.keySet().containsAll(chain);
             long changeBytes = chain.stream()
                     .skip(1)
                     .mapToLong(file -> sizes.getOrDefault(file, 0L))
                     .sum();
-            outgrown = weighed
+            outgrown = outgrownKnown
                     && changeBytes > CHANGE_BYTES_MIN
                     && changeBytes > CHANGES_PER_FULL * sizes.getOrDefault(chain.get(0), 0L);
             return outgrown;
@@ -139,12 +139,12 @@ final class SavedChain {
     }
 
     /** Marks a file as not restorable, because a self-test failed on it or its key is lost. */
-    synchronized void distrust(BackupFile file) {
+    synchronized void markUnreadable(BackupFile file) {
         unreadable.add(file);
     }
 
     /** Marks files as restorable again, after a self-test has passed on them. */
-    synchronized void trust(List<BackupFile> restored) {
+    synchronized void markReadable(List<BackupFile> restored) {
         restored.forEach(unreadable::remove);
     }
 
@@ -154,7 +154,7 @@ final class SavedChain {
 
     /** Whether the files from the full backup to the newest known file have no gap. */
     synchronized boolean isComplete() {
-        return !chain.isEmpty() && BackupHistory.end(chain).index() == newestIndex;
+        return !chain.isEmpty() && StoredLineage.end(chain).index() == newestIndex;
     }
 
     /**
@@ -165,7 +165,7 @@ final class SavedChain {
         return !isComplete()
                 || chain.get(0).equals(rejectedFull)
                 || chain.get(0).index() < requiredFullIndex
-                || BackupHistory.end(chain).keys().reencryptions()
+                || StoredLineage.end(chain).keys().reencryptions()
                         > chain.get(0).keys().reencryptions();
     }
 

@@ -3,9 +3,9 @@ package io.garboard.backup;
 import io.garboard.core.command.BackupLineage;
 import io.garboard.core.command.BackupMark;
 import io.garboard.core.command.BackupTimeline;
-import io.garboard.core.service.Answers;
 import io.garboard.core.service.BackupService;
 import io.garboard.core.service.ResponseCallback;
+import io.garboard.core.service.Responses;
 import io.garboard.etcd.rpc.HashKVResponse;
 import io.garboard.spi.backup.BackupStore;
 import java.io.IOException;
@@ -22,10 +22,10 @@ import java.util.function.Consumer;
 /**
  * Blocking access to the member that is backed up.
  *
- * @param newHistory a marker file that was written when the member's data was created or restored; may be missing
+ * @param newLineageMarker a marker file that was written when the member's data was created or restored; may be missing
  * @param changes an empty directory for change files that await upload
  */
-public record SavedMember(BackupService service, long clusterId, Path newHistory, Path changes) {
+public record SavedMember(BackupService service, long clusterId, Path newLineageMarker, Path changes) {
 
     /** Returns the cluster's revision by a linearizable read, so the member has applied it on return. */
     long revision() throws IOException, InterruptedException {
@@ -59,7 +59,7 @@ public record SavedMember(BackupService service, long clusterId, Path newHistory
      * Returns the most recently written lineage that contains this member's last backup, and is therefore not an
      * abandoned branch. Needs no quorum.
      */
-    public Optional<BackupHistory> continuationIn(BackupStore store) throws IOException, InterruptedException {
+    public Optional<StoredLineage> continuationIn(BackupStore store) throws IOException, InterruptedException {
         List<BackupTimeline> own = ownTimelines();
         if (own.isEmpty()) {
             return Optional.empty();
@@ -76,14 +76,14 @@ public record SavedMember(BackupService service, long clusterId, Path newHistory
      * seconds, like the times in file names.
      */
     Instant created() throws IOException {
-        return Files.notExists(newHistory)
+        return Files.notExists(newLineageMarker)
                 ? Instant.MIN
-                : Files.getLastModifiedTime(newHistory).toInstant().truncatedTo(ChronoUnit.SECONDS);
+                : Files.getLastModifiedTime(newLineageMarker).toInstant().truncatedTo(ChronoUnit.SECONDS);
     }
 
     private static <T> T await(Consumer<ResponseCallback<T>> request) throws IOException, InterruptedException {
         try {
-            return Answers.ask(request).get();
+            return Responses.ask(request).get();
         } catch (ExecutionException e) {
             throw new IOException(
                     "a request to the member failed: "

@@ -83,7 +83,7 @@ final class StoreProbe {
             }
         } catch (MissingKeyException e) {
             encrypted.renewKey();
-            saved.distrust(first);
+            saved.markUnreadable(first);
             saved.reject(first);
             spool.countGap();
             LOG.error("backup: {}. Taking a full backup with the current key", e.getMessage());
@@ -95,7 +95,7 @@ final class StoreProbe {
         long from = newest == null ? 0 : newest.index();
         List<BackupFile> files =
                 chain.stream().filter(file -> file.index() >= from).toList();
-        newest = BackupHistory.end(chain);
+        newest = StoredLineage.end(chain);
         if (files.isEmpty() || files.size() > FILES_MAX) {
             saved.auditPending(true);
             files = List.of(newest);

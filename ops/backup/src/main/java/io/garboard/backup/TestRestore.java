@@ -24,13 +24,13 @@ public final class TestRestore {
 
     private static final Logger LOG = LoggerFactory.getLogger(TestRestore.class);
 
-    private static final Duration LOOK_AGAIN = Duration.ofMinutes(10);
+    private static final Duration SCHEDULE_CHECK_INTERVAL = Duration.ofMinutes(10);
 
     /**
      * The pause after an outage, as a multiple of the failed attempt's duration. A long restore can fail at its very
      * end, so this limits retries to a tenth of the time.
      */
-    private static final int PAUSE_PER_ATTEMPT = 9;
+    private static final int OUTAGE_PAUSE_FACTOR = 9;
 
     /**
      * The result of a test restore.
@@ -85,7 +85,7 @@ public final class TestRestore {
 
     private @Nullable Expected expected;
     /** Whether the last test failed, in which case a new full backup has been requested. */
-    private boolean differed;
+    private boolean lastTestFailed;
 
     private volatile long failures;
 
@@ -134,13 +134,13 @@ public final class TestRestore {
         }
         Expected awaited = expected;
         if (awaited != null) {
-            if (BackupHistory.end(chain).revision() >= awaited.hash().getHashRevision()) {
+            if (StoredLineage.end(chain).revision() >= awaited.hash().getHashRevision()) {
                 attempt(timeline, awaited, now);
             }
             return;
         }
         FullBackup.Saved own = fulls.lastSaved();
-        if (!Objects.equals(own, seenFull) || interval.isOver(min(LOOK_AGAIN, config.testEvery()), now)) {
+        if (!Objects.equals(own, seenFull) || interval.isOver(min(SCHEDULE_CHECK_INTERVAL, config.testEvery()), now)) {
             expected = next(timeline, own, now);
             seenFull = own;
             interval.begin(now);
@@ -158,7 +158,7 @@ public final class TestRestore {
         } catch (IOException | RuntimeException e) {
             outage = e instanceof OutageException known ? known : new OutageException(e.toString(), e);
             sinceOutage.begin(clock.instant());
-            outagePause = Duration.between(now, clock.instant()).multipliedBy(PAUSE_PER_ATTEMPT);
+            outagePause = Duration.between(now, clock.instant()).multipliedBy(OUTAGE_PAUSE_FACTOR);
             throw outage;
         }
     }
@@ -167,10 +167,10 @@ public final class TestRestore {
         return one.compareTo(other) < 0 ? one : other;
     }
 
-    private BackupHistory list(Timeline timeline, BackupFile... older) throws IOException {
+    private StoredLineage list(Timeline timeline, BackupFile... older) throws IOException {
         List<BackupFile> known = Stream.concat(Stream.of(older), timeline.saved().files().stream())
                 .toList();
-        return RecentBackups.from(store, timeline.id(), known, clock.instant()).history(timeline.id());
+        return RecentBackups.from(store, timeline.id(), known, clock.instant()).lineage(timeline.id());
     }
 
     /** Starts a test by taking the member's hash. Returns null if no test is due. */
@@ -181,7 +181,7 @@ public final class TestRestore {
             fail(timeline, "all backups are missing from the store");
             return null;
         }
-        return schedule.isDue(timeline, full, own, spool.gaps(), now) || differed
+        return schedule.isDue(timeline, full, own, spool.gaps(), now) || lastTestFailed
                 ? new Expected(full, member.hashKv())
                 : null;
     }
@@ -191,21 +191,21 @@ public final class TestRestore {
         failures++;
         LOG.error("backup: restore test failed: {}", reason);
         // Rate-limit new full backups: each is tested at once, and may fail for the same reason.
-        if (!differed || replacements.isOver(config.testEvery(), clock.instant())) {
+        if (!lastTestFailed || replacements.isOver(config.testEvery(), clock.instant())) {
             replacements.begin(clock.instant());
             timeline.saved().requireFull();
         }
-        differed = true;
+        lastTestFailed = true;
     }
 
     private void compare(Timeline timeline, Expected wanted) throws IOException {
         long revision = wanted.hash().getHashRevision();
-        BackupHistory history =
+        StoredLineage lineage =
                 list(timeline, wanted.full()).only(file -> !file.isFull() || file.equals(wanted.full()));
         RestorePlan plan;
         Restored restored;
         try {
-            plan = new RestoreTarget.AtRevision(revision).plan(history);
+            plan = new RestoreTarget.AtRevision(revision).plan(lineage);
             restored =
                     restorer.restore(plan, wanted.hash().getCompactRevision()).orElse(null);
         } catch (OutageException e) {
@@ -217,7 +217,7 @@ public final class TestRestore {
                     .lastFull(full -> full.compareTo(wanted.full()) > 0)
                     .isEmpty()) {
                 timeline.saved()
-                        .distrust(
+                        .markUnreadable(
                                 e instanceof UnreadableBackupException unreadable ? unreadable.file() : wanted.full());
                 fail(
                         timeline,
@@ -229,19 +229,19 @@ public final class TestRestore {
         if (restored == null) {
             LOG.warn("backup: restore test skipped: not enough disk space in the data directory");
         } else if (restored.hashKv() != wanted.hash().getHash()) {
-            timeline.saved().distrust(wanted.full());
+            timeline.saved().markUnreadable(wanted.full());
             fail(
                     timeline,
                     "the data restored from " + wanted.full().name()
                             + " and its change files differs from the member's: revision=" + revision);
         } else {
-            differed = false;
-            timeline.saved().trust(plan.chain());
+            lastTestFailed = false;
+            timeline.saved().markReadable(plan.chain());
             Proof proof = new Proof(
                     clock.instant(),
                     revision,
                     wanted.full().time(),
-                    wanted.full().history(),
+                    wanted.full().label(),
                     plan.end().timeline(),
                     plan.end().index());
             try (BackupStore.NewFile file = store.create(proof.name())) {

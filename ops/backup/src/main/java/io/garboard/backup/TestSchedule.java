@@ -81,17 +81,17 @@ final class TestSchedule {
     }
 
     private void load(Timeline timeline, Instant now) throws IOException, InterruptedException {
-        BackupHistory history = RecentBackups.list(
+        StoredLineage lineage = RecentBackups.list(
                         store,
                         member.service().canMark() ? member.ownTimelines() : List.of(),
                         config.fullEvery(),
                         now,
                         (recent, full) -> recent.proofOf(full).isPresent())
-                .history(timeline.id())
+                .lineage(timeline.id())
                 // Ignore proofs that are dated in the future, which would postpone the next test and its alert.
                 .provenBy(now);
-        Proven found = history.newestProof()
-                .map(proof -> new Proven(proof, history.chainOf(proof).get(0)))
+        Proven found = lineage.newestProof()
+                .map(proof -> new Proven(proof, lineage.chainOf(proof).get(0)))
                 .orElse(null);
         proven = found;
         covered = found == null ? null : found.full();

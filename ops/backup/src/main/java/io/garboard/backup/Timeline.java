@@ -1,7 +1,7 @@
 package io.garboard.backup;
 
 import com.google.protobuf.ByteString;
-import io.garboard.backup.BackupFile.History;
+import io.garboard.backup.BackupFile.LineageLabel;
 import io.garboard.core.command.BackupLineage;
 import io.garboard.core.command.BackupMark;
 import java.io.IOException;
@@ -18,14 +18,14 @@ final class Timeline {
     static final String UNMARKED = "u";
 
     private final String id;
-    private final History history;
+    private final LineageLabel label;
     private final SavedMember member;
     private final SavedChain saved = new SavedChain();
     private volatile boolean ended;
 
-    Timeline(String id, History history, SavedMember member) {
+    Timeline(String id, LineageLabel label, SavedMember member) {
         this.id = id;
-        this.history = history;
+        this.label = label;
         this.member = member;
     }
 
@@ -39,8 +39,8 @@ final class Timeline {
         return id;
     }
 
-    History history() {
-        return history;
+    LineageLabel label() {
+        return label;
     }
 
     SavedChain saved() {
@@ -63,7 +63,7 @@ final class Timeline {
                 now.plusSeconds(1).minusNanos(1),
                 state.revision(),
                 parent == null ? 0 : parent.revision(),
-                history,
+                label,
                 id,
                 parent == null ? 0 : parent.index(),
                 state.info().index(),
@@ -79,7 +79,7 @@ final class Timeline {
     }
 
     /** Ends an {@link #UNMARKED} timeline if the store shows a successor, which is its only sign of a new writer. */
-    void endIfSucceeded(Catalog catalog) {
+    void endIfSuperseded(Catalog catalog) {
         if (id.startsWith(UNMARKED)
                 && catalog.links().stream().anyMatch(link -> link.parent().equals(id))) {
             ended = true;

@@ -24,16 +24,16 @@ final class TimelineAncestors {
     private final Instant started;
 
     /** The ancestors that the replicated state records, newest first. */
-    private final List<BackupTimeline> proven;
+    private final List<BackupTimeline> recorded;
 
     /** Timelines seen above the member's revision. They belong to another cluster, even if the member catches up. */
     private final Set<String> foreign = ConcurrentHashMap.newKeySet();
 
-    private TimelineAncestors(SavedMember member, String id, Instant started, List<BackupTimeline> proven) {
+    private TimelineAncestors(SavedMember member, String id, Instant started, List<BackupTimeline> recorded) {
         this.member = member;
         this.id = id;
         this.started = started;
-        this.proven = proven;
+        this.recorded = recorded;
     }
 
     /** Starts a timeline in the replicated state, which ends the one before. */
@@ -64,7 +64,7 @@ final class TimelineAncestors {
         long revision = member.revision();
         Instant created = member.created();
         List<BackupFile> heads = catalog.of(member.clusterId()).heads().stream()
-                .map(BackupHistory::last)
+                .map(StoredLineage::last)
                 .toList();
         heads.stream().filter(last -> last.revision() > revision).forEach(last -> foreign.add(last.timeline()));
         return heads.stream()
@@ -92,8 +92,8 @@ final class TimelineAncestors {
      */
     Catalog link(BackupStore store, Catalog listed, boolean starting, Instant now)
             throws IOException, InterruptedException {
-        List<BackupTimeline> ancestors = new ArrayList<>(proven);
-        if (proven.stream().allMatch(BackupTimeline::getRestored)) {
+        List<BackupTimeline> ancestors = new ArrayList<>(recorded);
+        if (recorded.stream().allMatch(BackupTimeline::getRestored)) {
             ancestors.addAll(presumed(listed));
         }
         Set<String> stored = listed.files().stream().map(BackupFile::timeline).collect(Collectors.toSet());

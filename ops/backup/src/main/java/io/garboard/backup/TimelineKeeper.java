@@ -1,6 +1,6 @@
 package io.garboard.backup;
 
-import io.garboard.backup.BackupFile.History;
+import io.garboard.backup.BackupFile.LineageLabel;
 import io.garboard.spi.backup.BackupStore;
 import java.io.IOException;
 import java.time.Duration;
@@ -74,7 +74,7 @@ final class TimelineKeeper {
                 config.retention().all().dividedBy(3)));
     }
 
-    void await(BooleanSupplier condition) {
+    void setWriteCondition(BooleanSupplier condition) {
         mayWrite = condition;
     }
 
@@ -101,14 +101,14 @@ final class TimelineKeeper {
     }
 
     /** Starts or ends the timeline as leadership changes. Has its own loop, as a full backup can outlast leaders. */
-    synchronized void follow() throws IOException, InterruptedException {
-        if (isChosen() && !awaitsMarks()) {
+    synchronized void followLeadership() throws IOException, InterruptedException {
+        if (isWriter() && !awaitsMarks()) {
             var unused = step();
         }
     }
 
     /** Whether this member is the backup writer. If not, ends its timeline. */
-    synchronized boolean isChosen() {
+    synchronized boolean isWriter() {
         boolean chosen = member.service().isChosen(config.member());
         if (!chosen) {
             spool.end();
@@ -136,20 +136,20 @@ final class TimelineKeeper {
                 member.service().canMark() ? member.ownTimelines() : List.of(),
                 config.fullEvery(),
                 clock.instant(),
-                (history, full) -> true);
+                (lineage, full) -> true);
         if (!mayWrite()) {
             throw new IOException("the check that no restore has replaced this member's data has not finished");
         }
         TimelineAncestors started = TimelineAncestors.start(member, randomIds.getAsLong(), clock.instant());
         Instant now = clock.instant();
         Catalog catalog = started.link(store, listed, true, now).expandNewest(store, started.id(), List.of());
-        BackupHistory own = catalog.history(started.id());
+        StoredLineage own = catalog.lineage(started.id());
         listsAll = !rivals(started.id(), catalog).isEmpty();
         Timeline timeline = new Timeline(
                 started.id(),
                 own.files().isEmpty()
-                        ? new History(member.clusterId(), now)
-                        : own.last().history(),
+                        ? new LineageLabel(member.clusterId(), now)
+                        : own.last().label(),
                 member);
         timeline.saved().replace(List.of(), own.files());
         ancestors = started;
@@ -196,7 +196,7 @@ final class TimelineKeeper {
         Catalog catalog = Objects.requireNonNull(ancestors)
                 .link(store, stored, false, clock.instant())
                 .expandNewest(store, timeline.id(), known);
-        BackupHistory own = catalog.history(timeline.id());
+        StoredLineage own = catalog.lineage(timeline.id());
         saved.replace(known, own.files());
         saved.auditPending(false);
         Set<BackupFile> missing = new HashSet<>(known);
@@ -209,7 +209,7 @@ final class TimelineKeeper {
                     lost.size(),
                     lost.get(0).name());
         }
-        timeline.endIfSucceeded(catalog);
+        timeline.endIfSuperseded(catalog);
         noticeRivals(timeline, catalog);
         audits.begin(clock.instant());
         return catalog;
@@ -219,13 +219,13 @@ final class TimelineKeeper {
         Ancestry own = catalog.ancestry(timeline);
         return catalog.heads().stream()
                 .filter(head -> !own.includes(head.last()))
-                .map(BackupHistory::timeline)
+                .map(StoredLineage::timeline)
                 .sorted()
                 .toList();
     }
 
     private void noticeRivals(Timeline timeline, Catalog catalog) {
-        List<BackupHistory> heads = catalog.heads();
+        List<StoredLineage> heads = catalog.heads();
         if (heads.stream().noneMatch(head -> head.timeline().equals(timeline.id()))) {
             // A copy claims to have replaced this cluster. Write a file even if idle, to show that this one is alive.
             spool.requireFile();
@@ -252,12 +252,12 @@ final class TimelineKeeper {
      */
     private void noticeLiveRival(Catalog catalog, String own, List<String> rivals) {
         Map<String, BackupFile> before = rivalEnds;
-        rivalEnds = rivals.stream().collect(Collectors.toMap(rival -> rival, rival -> catalog.history(rival)
+        rivalEnds = rivals.stream().collect(Collectors.toMap(rival -> rival, rival -> catalog.lineage(rival)
                 .last()));
         Ancestry ancestry = catalog.ancestry(own);
         liveRival = rivals.stream()
                 .filter(rival -> before.containsKey(rival)
-                        && catalog.history(rival).last().index()
+                        && catalog.lineage(rival).last().index()
                                 > before.get(rival).index())
                 .filter(rival ->
                         catalog.ancestry(rival).limits().keySet().stream().anyMatch(ancestry::includes))

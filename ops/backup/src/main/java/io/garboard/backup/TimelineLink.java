@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
  * @param index the parent's files up to this Raft index are ancestors; later ones belong to a diverged cluster
  */
 public record TimelineLink(Instant time, String child, boolean continues, String parent, long index) {
-    private static final String ID = "(" + BackupFile.TIMELINE_FORM + "|" + BackupFile.HISTORY_FORM + ")";
+    private static final String ID = "(" + BackupFile.TIMELINE_FORM + "|" + BackupFile.LABEL_FORM + ")";
     private static final Pattern NAME = Pattern.compile(
             "(" + BackupFile.TIME_FORM + ")_tl-" + ID + "_(continues|replaces)-" + ID + "_i(\\d{1,18})");
 
@@ -25,7 +25,7 @@ public record TimelineLink(Instant time, String child, boolean continues, String
     }
 
     /** Returns a link by which timeline {@code child} replaces the lineage {@code old}, up to its last file. */
-    public static TimelineLink replacing(BackupHistory old, String child, Instant now) {
+    public static TimelineLink replacing(StoredLineage old, String child, Instant now) {
         return new TimelineLink(now, child, false, old.timeline(), old.last().index());
     }
 

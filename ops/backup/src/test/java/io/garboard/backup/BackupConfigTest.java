@@ -25,7 +25,7 @@ class BackupConfigTest {
     }
 
     @Test
-    void whatIsLeftOutHasItsDefault() throws IOException {
+    void omittedSettingsGetDefaults() throws IOException {
         BackupConfig config = parse("store: {type: directory, path: /backups}\nfull: 12h\nkeep: 3d");
         assertThat(config.fullEvery()).isEqualTo(Duration.ofHours(12));
         assertThat(config.changesEvery()).isEqualTo(Duration.ofSeconds(10));
@@ -37,7 +37,7 @@ class BackupConfigTest {
     }
 
     @Test
-    void aMistakeIsSaidWithItsPlace() {
+    void configErrorNamesItsLocation() {
         for (String wrong : List.of(
                 "",
                 "store: x",

@@ -84,7 +84,7 @@ class BackupTaskTest {
     }
 
     @Test
-    void whoeverLeadsNextGoesOn() throws Exception {
+    void nextLeaderContinuesTheChain() throws Exception {
         step(10);
         step(20);
         step(20);
@@ -132,18 +132,18 @@ class BackupTaskTest {
         String full = task.savedFull();
         byte[] content = store.files.remove(full);
         task = otherProcess();
-        assertThat(task.lacks(full)).isEmpty();
+        assertThat(task.checkSharedStore(full)).isEmpty();
         task.sharing.step();
-        assertThat(task.lacks(full)).contains(full);
+        assertThat(task.checkSharedStore(full)).contains(full);
 
         store.files.put(full, content);
         now = now.plusSeconds(60);
         task.sharing.step();
-        assertThat(task.lacks(full)).isEmpty();
+        assertThat(task.checkSharedStore(full)).isEmpty();
     }
 
     @Test
-    void whoeverDoesNotLeadSavesNothing() throws Exception {
+    void nonLeaderSavesNoBackups() throws Exception {
         member.chosen = false;
         step(10);
         assertThat(saved()).isEmpty();
@@ -153,7 +153,7 @@ class BackupTaskTest {
     }
 
     @Test
-    void aMemberWhoseDiskWasSetBackSavesEverything() throws Exception {
+    void memberWithRolledBackDiskTakesFullBackup() throws Exception {
         step(100);
         member = new FakeMember();
         task = otherProcess();
@@ -211,15 +211,15 @@ class BackupTaskTest {
     @Test
     void anIdleClusterShowsThatItIsAliveWhenACopyClaimsToReplaceIt() throws Exception {
         step(10);
-        BackupHistory own = task.history();
+        StoredLineage own = task.lineage();
         String copy = "0".repeat(16);
         TimelineLink.replacing(own, copy, now).writeTo(store);
         store.files.put(
-                new BackupFile(now, 10, 0, own.last().history(), copy, 0, 5, BackupFile.Keys.NONE).name(), new byte[0]);
+                new BackupFile(now, 10, 0, own.last().label(), copy, 0, 5, BackupFile.Keys.NONE).name(), new byte[0]);
         now = now.plusSeconds(30);
         step(10);
         assertThat(Catalog.read(store).heads())
-                .extracting(BackupHistory::timeline)
+                .extracting(StoredLineage::timeline)
                 .containsExactly(own.timeline(), copy);
     }
 
@@ -240,23 +240,23 @@ class BackupTaskTest {
         Instant target = now.plusSeconds(5);
         now = now.plusMillis(700);
         step(20);
-        assertThat(new RestoreTarget.AtTime(target).plan(task.history()).revision())
+        assertThat(new RestoreTarget.AtTime(target).plan(task.lineage()).revision())
                 .isEqualTo(10);
         assertThat(new RestoreTarget.AtTime(target.plusSeconds(1))
-                        .plan(task.history())
+                        .plan(task.lineage())
                         .revision())
                 .isEqualTo(20);
     }
 
     @Test
-    void aLateUploadOfTheOldReleaseLeavesOneHistory() throws Exception {
-        BackupFile late = new BackupFile(now.plusSeconds(1), 15, 10, new BackupFile.History(7, now), 0);
+    void lateUploadOfTheOldReleaseLeavesOneLineage() throws Exception {
+        BackupFile late = new BackupFile(now.plusSeconds(1), 15, 10, new BackupFile.LineageLabel(7, now), 0);
         storeFormat2(10);
         step(20);
         store.files.put(late.name(), new byte[0]);
         now = now.plusSeconds(30);
         step(20);
-        assertThat(Catalog.read(store).heads()).containsExactly(task.history());
+        assertThat(Catalog.read(store).heads()).containsExactly(task.lineage());
     }
 
     @Test
@@ -274,7 +274,7 @@ class BackupTaskTest {
     }
 
     @Test
-    void anOldHistoryThatWasAheadIsKeptWhenOvertaken() throws Exception {
+    void oldLineageThatWasAheadIsKeptWhenOvertaken() throws Exception {
         storeFormat2(30);
         step(20);
         now = now.plusSeconds(30);
@@ -291,7 +291,7 @@ class BackupTaskTest {
     }
 
     @Test
-    void whatAStoreDidNotTakeWaitsThoughTheMemberForgets() throws Exception {
+    void pendingChangesSurviveStoreOutageAndCompaction() throws Exception {
         step(10);
         store.down = true;
         for (int revision = 20; revision <= 40; revision += 10) {
@@ -309,7 +309,7 @@ class BackupTaskTest {
 
     /** Everything is saved anew once too much waits. */
     @Test
-    void noMoreWaitsThanThereIsRoomFor() throws Exception {
+    void overflowOfPendingChangesCausesGapAndFullBackup() throws Exception {
         step(10);
         store.down = true;
         SplittableRandom random = new SplittableRandom(1);
@@ -328,7 +328,7 @@ class BackupTaskTest {
     }
 
     @Test
-    void aGapIsClosedBySavingEverything() throws Exception {
+    void gapIsClosedByFullBackup() throws Exception {
         step(10);
         member.compacted = 15;
         step(20);
@@ -339,7 +339,7 @@ class BackupTaskTest {
 
     /** A large state may take longer than the member keeps its history. */
     @Test
-    void changesAreSavedWhileEverythingIs() throws Exception {
+    void changesAreSavedDuringFullBackup() throws Exception {
         store.meanwhile = () -> {
             store.meanwhile = () -> {};
             try {
@@ -361,7 +361,7 @@ class BackupTaskTest {
     }
 
     @Test
-    void everythingIsSavedOnDemand() throws Exception {
+    void fullBackupRunsOnDemand() throws Exception {
         step(10);
         CompletableFuture<BackupFile> request = task.fulls.request();
         step(20);
@@ -370,7 +370,7 @@ class BackupTaskTest {
     }
 
     @Test
-    void whatIsRestoredIsComparedWithTheMember() throws Exception {
+    void selfTestComparesRestoredStateWithTheMember() throws Exception {
         step(10);
         task.tests.step();
         assertThat(task.provenMillis()).isZero();
@@ -390,7 +390,7 @@ class BackupTaskTest {
     }
 
     @Test
-    void aBackupThatIsNotWhatTheMemberHasIsMadeAnewOnce() throws Exception {
+    void backupThatDiffersFromTheMemberIsRetakenOnce() throws Exception {
         step(10);
         member.lies = true;
         for (int i = 0; i < 5; i++) {
@@ -405,7 +405,7 @@ class BackupTaskTest {
     }
 
     @Test
-    void aKeyThatIsGoneIsMissedWhileItCanComeBack() throws Exception {
+    void backupCountsAsUnreadableWhileItsKeyIsMissing() throws Exception {
         step(10);
         task.tests.step();
         task.tests.step();
@@ -422,11 +422,11 @@ class BackupTaskTest {
     }
 
     private void storeFormat2(long revision) {
-        store.files.put(new BackupFile(now, revision, 0, new BackupFile.History(7, now), 0).name(), new byte[0]);
+        store.files.put(new BackupFile(now, revision, 0, new BackupFile.LineageLabel(7, now), 0).name(), new byte[0]);
     }
 
     @Test
-    void anUpgradeReplacesTheOldHistoryAndContinuesNoneOfIt() throws Exception {
+    void upgradeReplacesTheOldLineageWithoutContinuingIt() throws Exception {
         storeFormat2(10);
         member.canMark = false;
         step(15);
@@ -437,11 +437,11 @@ class BackupTaskTest {
         member.canMark = true;
         step(40);
         assertThat(saved()).containsExactly("0-10", "0-20", "0-30", "0-40");
-        assertThat(Catalog.read(store).heads()).containsExactly(task.history());
+        assertThat(Catalog.read(store).heads()).containsExactly(task.lineage());
     }
 
     @Test
-    void anEmptiedMemberDoesNotReplaceAHistoryOfFormat2() throws Exception {
+    void emptiedMemberDoesNotReplaceAFormat2Lineage() throws Exception {
         storeFormat2(10);
         Files.setLastModifiedTime(Files.createFile(newHistory()), FileTime.from(now.plusSeconds(1)));
         step(20);
@@ -477,7 +477,7 @@ class BackupTaskTest {
     }
 
     @Test
-    void aFileThatIsGoneFromTheStoreIsMissed() throws Exception {
+    void missingBackupFileFailsTheSelfTest() throws Exception {
         step(10);
         step(20);
         step(30);

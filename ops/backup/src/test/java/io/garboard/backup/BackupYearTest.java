@@ -109,7 +109,7 @@ class BackupYearTest {
             }
             task.tests.step();
             objects = Math.max(objects, store.files.size());
-            assertThat(task.gaps() + task.failedTests() + task.otherHistories())
+            assertThat(task.gaps() + task.failedTests() + task.otherLineageCount())
                     .as(REPLAY)
                     .isZero();
         }
@@ -127,14 +127,14 @@ class BackupYearTest {
     void aStartIgnoresAWeekOfChangeFiles() throws Exception {
         restart("");
         runDays(1);
-        BackupFile last = task.history().last();
+        BackupFile last = task.lineage().last();
         for (int i = 1; i <= 7 * 8640; i++) {
             store.files.put(
                     new BackupFile(
                                     now.minus(Duration.ofDays(2)).minusSeconds(10L * i),
                                     1,
                                     1,
-                                    last.history(),
+                                    last.label(),
                                     last.timeline(),
                                     0,
                                     0,
@@ -232,7 +232,7 @@ class BackupYearTest {
                         member.chosen = leads;
                         now = now.plusSeconds(10);
                         member.reach(member.revision() + 1, "a");
-                        task.timelines.follow();
+                        task.timelines.followLeadership();
                         task.capture.step();
                         task.upload.step();
                     }
@@ -257,7 +257,7 @@ class BackupYearTest {
         member.compacted = 20;
         save(Duration.ofHours(1));
         save(Duration.ofSeconds(1));
-        BackupHistory history = task.history();
+        StoredLineage history = task.lineage();
         assertThatThrownBy(() -> new RestoreTarget.AtTime(now.minusSeconds(60)).plan(history))
                 .hasMessageEndingWith("The nearest times that work are " + before + " and " + now);
         assertThat(new RestoreTarget.AtTime(before).plan(history).revision()).isEqualTo(2);

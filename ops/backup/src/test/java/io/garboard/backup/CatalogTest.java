@@ -3,7 +3,7 @@ package io.garboard.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.garboard.backup.BackupFile.History;
+import io.garboard.backup.BackupFile.LineageLabel;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -17,7 +17,7 @@ class CatalogTest {
     private static final Instant START = Instant.parse("2026-12-17T09:30:00Z");
 
     private static final long CLUSTER = 0xcdf818194e3a8c32L;
-    private static final History HISTORY = new History(CLUSTER, START);
+    private static final LineageLabel HISTORY = new LineageLabel(CLUSTER, START);
     private static final BackupFile FULL = new BackupFile(START, 100, 0, HISTORY, 0);
 
     private static BackupFile full(long revision) {
@@ -32,8 +32,8 @@ class CatalogTest {
         return new Catalog(List.of(files), List.of(), List.of());
     }
 
-    private static BackupHistory history(Catalog catalog) {
-        return catalog.history(HISTORY.toString());
+    private static StoredLineage history(Catalog catalog) {
+        return catalog.lineage(HISTORY.toString());
     }
 
     private static RestorePlan plan(Catalog catalog, RestoreTarget target) throws IOException {
@@ -62,7 +62,7 @@ class CatalogTest {
     }
 
     @Test
-    void aNameSaysWhatIsInIt() {
+    void fileNameDescribesItsContent() {
         BackupFile full = new BackupFile(START, 1234, 0, HISTORY, 3);
         BackupFile changes = new BackupFile(START.plusSeconds(10), 1260, 1234, HISTORY, 0);
         Proof proof = new Proof(START.plusSeconds(20), 1260, START, HISTORY, HISTORY.toString(), 1260);
@@ -145,9 +145,9 @@ class CatalogTest {
     }
 
     @Test
-    void aLaterHistoryOfFormat2ReplacesOneThatItStartsBeyond() throws IOException {
+    void laterFormat2LineageReplacesOneThatItStartsBeyond() throws IOException {
         BackupFile bumped =
-                new BackupFile(START.plusSeconds(500), 1100, 0, new History(CLUSTER, START.plusSeconds(500)), 0);
+                new BackupFile(START.plusSeconds(500), 1100, 0, new LineageLabel(CLUSTER, START.plusSeconds(500)), 0);
         assertThat(plan(catalog(FULL, bumped), new RestoreTarget.Newest()).chain())
                 .containsExactly(bumped);
         assertThat(plan(catalog(FULL, bumped), at(300)).chain()).containsExactly(FULL);
@@ -155,8 +155,8 @@ class CatalogTest {
 
     /** A cluster was restored at revision 120, and went on from there: its revisions are others of the same numbers. */
     @Test
-    void historiesDoNotMix() throws IOException {
-        History later = new History(CLUSTER, START.plusSeconds(500));
+    void lineagesDoNotMix() throws IOException {
+        LineageLabel later = new LineageLabel(CLUSTER, START.plusSeconds(500));
         BackupFile again = new BackupFile(START.plusSeconds(500), 120, 0, later, 0);
         BackupFile changesAgain = new BackupFile(START.plusSeconds(600), 150, 120, later, 0);
         Catalog catalog = catalog(FULL, changes(100, 125), changes(125, 200), again, changesAgain);
@@ -198,7 +198,7 @@ class CatalogTest {
             Duration window = Duration.ofDays(2);
             Retention retention = new Retention(window, Duration.ofDays(5), Duration.ofDays(14), Duration.ofDays(60));
             Instant now = START.plusSeconds(revision + random.nextInt(1_000_000));
-            List<String> superfluous = retention.superfluous(all, HISTORY.toString(), now);
+            List<String> superfluous = retention.expired(all, HISTORY.toString(), now);
             Catalog left = new Catalog(
                     files.stream()
                             .filter(file -> !superfluous.contains(file.name()))
@@ -236,17 +236,17 @@ class CatalogTest {
         Instant now = START.plus(Duration.ofDays(365));
         Retention retention =
                 new Retention(Duration.ofDays(7), Duration.ofDays(30), Duration.ofDays(90), Duration.ofDays(365));
-        List<String> superfluous = retention.superfluous(all, HISTORY.toString(), now);
+        List<String> superfluous = retention.expired(all, HISTORY.toString(), now);
         // 30 days, 8 or 9 weeks before them, and 9 or 10 months before those.
         assertThat(files.size() - superfluous.size()).isBetween(46, 50);
         assertThat(new Retention(Duration.ofDays(7), Duration.ZERO, Duration.ZERO, Duration.ZERO)
-                        .superfluous(all, HISTORY.toString(), now))
+                        .expired(all, HISTORY.toString(), now))
                 .hasSize(365 - 7);
     }
 
     @Test
-    void anAutomaticBumpGoesBeyondEveryHistory() {
-        BackupFile restoredBefore = new BackupFile(START, 2_000_000_050L, 0, new History(1, START), 0);
+    void automaticRevisionBumpExceedsEveryLineage() {
+        BackupFile restoredBefore = new BackupFile(START, 2_000_000_050L, 0, new LineageLabel(1, START), 0);
         RevisionBump bump = RevisionBump.of(catalog(FULL, restoredBefore), 100);
 
         assertThat(100 + bump.auto()).isEqualTo(4_000_000_000L);

@@ -26,7 +26,7 @@ class ChainScanTest {
         try (BackupStore store =
                 new DirectoryStoreProvider().open(Map.of("path", "src/test/resources/format-2/encryption-on"))) {
             RestorePlan span =
-                    ChainScan.spans(Catalog.read(store).heads().get(0)).get(0);
+                    ChainScan.segments(Catalog.read(store).heads().get(0)).get(0);
             ChainScan.read(store, span, wanted::equals, MemoryStorage::new, (file, state, left) -> {
                 KeyHistory.scan(state, 0, key -> true, row -> found.add(row.getKey()));
                 return true;
@@ -47,7 +47,7 @@ class ChainScanTest {
         try (BackupStore store =
                 new DirectoryStoreProvider().open(Map.of("path", "src/test/resources/format-2/encryption-on"))) {
             RestorePlan span =
-                    ChainScan.spans(Catalog.read(store).heads().get(0)).get(0);
+                    ChainScan.segments(Catalog.read(store).heads().get(0)).get(0);
 
             // All of its bytes have arrived, and have passed their check.
             ChainScan.read(new FailsOnClose(store), span, key -> true, scratch, (file, state, left) -> true);

@@ -3,7 +3,7 @@ package io.garboard.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.garboard.backup.BackupFile.History;
+import io.garboard.backup.BackupFile.LineageLabel;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -107,7 +107,7 @@ class ClockJumpTest {
         // The time under a clock that is ahead can count twice.
         List<Map.Entry<Instant, Long>> window = List.copyOf(
                 truth.tailMap(now.minus(KEEP).plus(Duration.ofDays(3))).entrySet());
-        assertThat(task.history().chainTo(window.get(0).getValue())).as(replay).isNotEmpty();
+        assertThat(task.lineage().chainTo(window.get(0).getValue())).as(replay).isNotEmpty();
         Map.Entry<Instant, Long> target = window.get(random.nextInt(window.size()));
         try {
             assertThat(plan(target.getKey()).revision()).as(replay).isLessThanOrEqualTo(target.getValue());
@@ -160,7 +160,7 @@ class ClockJumpTest {
 
     @Test
     void aSlowFullBackupIsNoJump() throws IOException {
-        History history = new History(7, START);
+        LineageLabel history = new LineageLabel(7, START);
         List<BackupFile> files = List.of(
                 new BackupFile(START, 10, 0, history, 0),
                 new BackupFile(START.plusSeconds(600), 15, 0, history, 0),
@@ -177,9 +177,9 @@ class ClockJumpTest {
         step(Duration.ofHours(1));
         Instant past = now.minus(Duration.ofDays(90));
         String restored = "0".repeat(16);
-        TimelineLink.replacing(task.history(), restored, past).writeTo(store);
+        TimelineLink.replacing(task.lineage(), restored, past).writeTo(store);
         store.files.put(
-                new BackupFile(past, 1000, 0, new History(8, past), restored, 0, 5, BackupFile.Keys.NONE).name(),
+                new BackupFile(past, 1000, 0, new LineageLabel(8, past), restored, 0, 5, BackupFile.Keys.NONE).name(),
                 new byte[0]);
 
         assertThatThrownBy(() -> plan(now.minusSeconds(1)))
@@ -200,6 +200,6 @@ class ClockJumpTest {
         task.tests.step();
         assertThat(task.provenMillis()).isEqualTo(now.toEpochMilli());
         step(Duration.ofSeconds(5));
-        assertThat(task.history().newestChain().get(0).time()).isEqualTo(now);
+        assertThat(task.lineage().newestChain().get(0).time()).isEqualTo(now);
     }
 }

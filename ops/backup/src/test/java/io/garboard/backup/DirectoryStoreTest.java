@@ -36,7 +36,7 @@ class DirectoryStoreTest extends BackupStoreTck {
     }
 
     @Test
-    void nobodyElseMayReadIt() throws IOException {
+    void backupFileIsReadableOnlyByItsOwner() throws IOException {
         try (NewFile file = store.create("a")) {
             file.commit();
         }
@@ -61,7 +61,7 @@ class DirectoryStoreTest extends BackupStoreTck {
     }
 
     @Test
-    void whatAKilledServerLeftIsDeletedLater() throws IOException {
+    void stalePartialFilesAreDeleted() throws IOException {
         Path left = directory.resolve("a.1.part");
         Files.createFile(left);
         store.create("b").close();

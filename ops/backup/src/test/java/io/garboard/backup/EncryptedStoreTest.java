@@ -85,7 +85,7 @@ class EncryptedStoreTest extends BackupStoreTck {
      * Whoever may write into the store can neither change a file, nor cut it off, nor put it in another one's place.
      */
     @Test
-    void whatSomebodyChangedIsRefused() throws IOException {
+    void tamperedFileIsRefused() throws IOException {
         try (BackupStore store = open()) {
             save(store, "a");
             byte[] stored = inner.content("a.aes");

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.garboard.core.backup.Restore;
 import io.garboard.core.backup.Workspace;
-import io.garboard.core.service.Answers;
+import io.garboard.core.service.Responses;
 import io.garboard.encryption.cipher.ValueCipher;
 import io.garboard.etcd.mvcc.KeyValue;
 import io.garboard.spi.backup.BackupStore;
@@ -68,7 +68,7 @@ class Format2BackupsTest {
                             Long.MAX_VALUE,
                             (states, revision) -> states.get(states.size() - 1),
                             List.of())
-                    .into(cluster.members.get(0).engine(), 0, left -> {});
+                    .into(cluster.members.get(0).backend(), 0, left -> {});
         }
         cluster.members.get(0).bootstrapRestored();
     }
@@ -106,7 +106,7 @@ class Format2BackupsTest {
                     .singleElement()
                     .asString()
                     .startsWith("key k1-");
-            reader.restore(newest(store), cluster.members.get(0).engine(), 0, left -> {});
+            reader.restore(newest(store), cluster.members.get(0).backend(), 0, left -> {});
         }
         cluster.members.get(0).bootstrapRestored();
         start(prefixes);
@@ -140,7 +140,7 @@ class Format2BackupsTest {
     void cleartextThatTheOldReleaseRestoredIsEncryptedWhenAPrefixIsAdded() throws Exception {
         restoreAsTheOldRelease("encryption-on");
         start(SECRETS);
-        assertThatThrownBy(this::assertReadable).isInstanceOf(Answers.RefusedException.class);
+        assertThatThrownBy(this::assertReadable).isInstanceOf(Responses.RefusedException.class);
 
         cluster.kill();
         start(SECRETS + " /unused/");

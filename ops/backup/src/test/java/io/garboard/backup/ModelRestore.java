@@ -23,7 +23,7 @@ final class ModelRestore {
     ModelRestore(ModelRun run, RestorePlan plan) {
         this.run = run;
         this.plan = plan;
-        this.source = run.owner(plan.history().timeline());
+        this.source = run.owner(plan.lineage().timeline());
         this.cluster = run.newCluster(
                 run.random.nextBoolean() ? source.cluster.id : source.cluster.id + 1,
                 run.random.nextInt(6) == 0 ? 3 : 1);
@@ -36,7 +36,7 @@ final class ModelRestore {
         ChainReader reader = new ChainReader(run.store, run.directory);
         plan = ChainReader.withFallback(run.store, plan, attempt -> {
                     try {
-                        return reader.restore(attempt, cluster.members.get(0).emptyEngine(), bump, left -> {});
+                        return reader.restore(attempt, cluster.members.get(0).emptyBackend(), bump, left -> {});
                     } catch (StorageException e) {
                         throw new AssertionError(e);
                     }

@@ -109,7 +109,7 @@ final class ModelRun {
         }
         for (ModelSite site : savedWhole) {
             if (!losesFiles && sites.stream().noneMatch(other -> other.ancestors.contains(site))) {
-                assertSaved(site, Catalog.read(store).history(site.timelines.get(site.timelines.size() - 1)));
+                assertSaved(site, Catalog.read(store).lineage(site.timelines.get(site.timelines.size() - 1)));
                 count("last states kept");
             }
         }
@@ -293,7 +293,7 @@ final class ModelRun {
         site.save();
         BackupTask task = site.save();
         Catalog catalog = Catalog.read(store);
-        BackupHistory own = catalog.find(task.timeline().orElseThrow().id());
+        StoredLineage own = catalog.find(task.timeline().orElseThrow().id());
         assertSaved(site, own);
         // A second corrupt backup in a row is replaced only after the next self-test.
         if (task.failedTests() < 2) {
@@ -305,14 +305,14 @@ final class ModelRun {
                 && !losesFiles
                 && catalog.files().stream().allMatch(file -> file.isMarked() || sites.size() == 1)) {
             assertThat(catalog.heads())
-                    .extracting(BackupHistory::timeline)
+                    .extracting(StoredLineage::timeline)
                     .as("the runbook needs no flag")
                     .hasSize(1);
         }
         return RestorePlan.of(catalog, List.of(own), new RestoreTarget.Newest());
     }
 
-    private static void assertSaved(ModelSite site, BackupHistory history) throws IOException {
+    private static void assertSaved(ModelSite site, StoredLineage history) throws IOException {
         assertSame(site.stateAt(new RestoreTarget.Newest().plan(history).end().time()), site.state());
     }
 
@@ -331,8 +331,8 @@ final class ModelRun {
                 || task.timeline().orElseThrow().hasEnded()) {
             return;
         }
-        BackupFile end = BackupHistory.end(
-                Catalog.read(store).history(task.timeline().orElseThrow().id()).newestChain());
+        BackupFile end = StoredLineage.end(
+                Catalog.read(store).lineage(task.timeline().orElseThrow().id()).newestChain());
         assertThat(end.revision()).isGreaterThanOrEqualTo(task.savedRevision());
         Instant promised = Instant.ofEpochMilli(task.savedMillis());
         if (promised.isAfter(end.time())) {
@@ -356,7 +356,7 @@ final class ModelRun {
         boolean chooses = sharesStore && !catalog.files().isEmpty() && random.nextBoolean();
         RestorePlan plan;
         try {
-            plan = RestorePlan.of(catalog, chooses ? List.of(any(catalog.histories())) : catalog.heads(), target);
+            plan = RestorePlan.of(catalog, chooses ? List.of(any(catalog.lineages())) : catalog.heads(), target);
         } catch (IOException e) {
             assertThat(e)
                     .hasMessageMatching(
@@ -364,7 +364,7 @@ final class ModelRun {
             count(String.valueOf(e.getMessage()).contains("gap") ? "gaps" : "refusals");
             return Optional.empty();
         }
-        ModelSite source = owner(plan.history().timeline());
+        ModelSite source = owner(plan.lineage().timeline());
         if (target instanceof RestoreTarget.AtRevision) {
             assertThat(plan.revision()).isEqualTo(revision);
         } else if (!chooses) {

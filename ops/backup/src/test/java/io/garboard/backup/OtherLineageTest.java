@@ -15,7 +15,7 @@ class OtherLineageTest {
                 Instant.ofEpochSecond(second),
                 revision,
                 0,
-                new BackupFile.History(clusterId, Instant.EPOCH),
+                new BackupFile.LineageLabel(clusterId, Instant.EPOCH),
                 timeline,
                 0,
                 index,

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class OutlineTest {
 
     private static final Instant START = Instant.parse("2026-01-01T00:00:00Z");
-    private static final BackupFile.History HISTORY = new BackupFile.History(7, START);
+    private static final BackupFile.LineageLabel HISTORY = new BackupFile.LineageLabel(7, START);
 
     private final MemoryStore store = new MemoryStore();
     private final List<BackupFile> written = new ArrayList<>();
@@ -94,21 +94,21 @@ class OutlineTest {
                             ? new RestoreTarget.AtTime(near.time().plusSeconds(random.nextInt(60)))
                             : new RestoreTarget.AtRevision(near.revision() - random.nextInt(2));
             Catalog around = outline.expandAround(store, target);
-            assertThat(outcome(() -> RestorePlan.of(around, List.of(around.history(timeline)), target)
+            assertThat(outcome(() -> RestorePlan.of(around, List.of(around.lineage(timeline)), target)
                             .expanded(store)))
                     .as("%s, %s", target, replay)
-                    .isEqualTo(outcome(() -> RestorePlan.of(whole, List.of(whole.history(timeline)), target)));
+                    .isEqualTo(outcome(() -> RestorePlan.of(whole, List.of(whole.lineage(timeline)), target)));
         }
 
         Retention retention =
                 new Retention(Duration.ofHours(random.nextInt(1, 20)), Duration.ZERO, Duration.ZERO, Duration.ZERO);
-        Set<String> deleted = new HashSet<>(retention.superfluous(outline, timeline, now));
+        Set<String> deleted = new HashSet<>(retention.expired(outline, timeline, now));
         for (BackupFile span : outline.files()) {
             if (span.isSpan() && deleted.remove(span.name())) {
                 Outline.list(store, span).forEach(file -> deleted.add(file.name()));
             }
         }
-        assertThat(deleted).as(replay).isEqualTo(new HashSet<>(retention.superfluous(whole, timeline, now)));
+        assertThat(deleted).as(replay).isEqualTo(new HashSet<>(retention.expired(whole, timeline, now)));
     }
 
     @Test
@@ -119,7 +119,7 @@ class OutlineTest {
         }
         Catalog outline = Catalog.outline(store);
         assertThat(outline.files()).hasSizeLessThan(3000);
-        assertThat(outline.history(timeline).newestChain())
-                .isEqualTo(Catalog.read(store).history(timeline).newestChain());
+        assertThat(outline.lineage(timeline).newestChain())
+                .isEqualTo(Catalog.read(store).lineage(timeline).newestChain());
     }
 }

@@ -63,7 +63,7 @@ class RestoreCostTest {
             }
             saveChanges(task);
         }
-        plan = new RestoreTarget.Newest().plan(task.history());
+        plan = new RestoreTarget.Newest().plan(task.lineage());
         assertThat(plan.chain()).hasSize(ROUNDS + 1);
     }
 
@@ -85,17 +85,17 @@ class RestoreCostTest {
 
     @Test
     void compactedRowsNeverPileUp() throws Exception {
-        InMemoryStorage engine = new InMemoryStorage();
+        InMemoryStorage backend = new InMemoryStorage();
         List<Integer> rows = new ArrayList<>();
-        new ChainReader(run.store, directory).restore(plan, engine, 0, left -> rows.add(rows(engine)));
-        rows.add(rows(engine));
+        new ChainReader(run.store, directory).restore(plan, backend, 0, left -> rows.add(rows(backend)));
+        rows.add(rows(backend));
         // The live keys, and a round of history. No row is written to be deleted again.
         assertThat(Collections.max(rows)).isBetween(2 * KEYS, 6 * KEYS);
         assertThat(rows).isSorted();
     }
 
-    private static int rows(InMemoryStorage engine) {
-        try (ReadView view = engine.openReadView();
+    private static int rows(InMemoryStorage backend) {
+        try (ReadView view = backend.openReadView();
                 RowCursor cursor = view.scan(Tables.KEY, new byte[0], null)) {
             int count = 0;
             while (cursor.next()) {

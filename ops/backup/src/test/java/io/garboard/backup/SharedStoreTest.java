@@ -28,7 +28,7 @@ class SharedStoreTest {
                 START.plusSeconds(index),
                 index,
                 after,
-                new BackupFile.History(7, START),
+                new BackupFile.LineageLabel(7, START),
                 timeline,
                 after,
                 index,
@@ -36,8 +36,7 @@ class SharedStoreTest {
     }
 
     private static List<String> deletedBy(String timeline, TimelineLink link, BackupFile... files) {
-        return KEEP.superfluous(
-                new Catalog(List.of(files), List.of(), List.of(link)), timeline, START.plusSeconds(1000));
+        return KEEP.expired(new Catalog(List.of(files), List.of(), List.of(link)), timeline, START.plusSeconds(1000));
     }
 
     @Test
@@ -64,7 +63,7 @@ class SharedStoreTest {
     }
 
     @Test
-    void aReplacedHistoryGoesOnceItsSuccessorCoversTheWindow() {
+    void replacedLineageExpiresOnceItsSuccessorCoversTheWindow() {
         TimelineLink restore = new TimelineLink(START, B, false, A, 20);
         assertThat(deletedBy(B, restore, file(A, 0, 10), file(A, 10, 20), file(B, 0, 950)))
                 .isEmpty();
@@ -73,18 +72,18 @@ class SharedStoreTest {
     }
 
     @Test
-    void aSupersededHistoryDoesNotTakeTheLiveOnesDailyBackup() {
+    void supersededLineageDoesNotDisplaceTheLiveDailyBackup() {
         Catalog catalog = new Catalog(
                 List.of(file(B, 0, 10), file(A, 0, 20), file(A, 0, 30), file(A, 0, 500)),
                 List.of(),
                 List.of(new TimelineLink(START, A, false, B, 10)));
         Retention daily = new Retention(KEEP.all(), Duration.ofDays(1), Duration.ZERO, Duration.ZERO);
-        assertThat(daily.superfluous(catalog, A, START.plusSeconds(1000)))
+        assertThat(daily.expired(catalog, A, START.plusSeconds(1000)))
                 .containsExactly(file(A, 0, 30).name());
     }
 
     @Test
-    void choosingAReplacedHistoryNamesItsSuccessor() throws IOException {
+    void choosingAReplacedLineageNamesItsSuccessor() throws IOException {
         Catalog catalog = new Catalog(
                 List.of(file(A, 0, 10), file(B, 0, 20)), List.of(), List.of(new TimelineLink(START, B, false, A, 10)));
         assertThat(RestorePlan.of(catalog, List.of(catalog.find(A)), new RestoreTarget.Newest())
@@ -100,9 +99,8 @@ class SharedStoreTest {
     @Test
     void aFallbackToAnEarlierStateOfTheRevisionSaysWhatIsLost() throws IOException {
         BackupFile full = file(A, 0, 10);
-        BackupFile users =
-                new BackupFile(START.plusSeconds(15), 10, 10, full.history(), A, 10, 15, BackupFile.Keys.NONE);
-        RestorePlan plan = new RestoreTarget.AtRevision(10).plan(new BackupHistory(A, List.of(full, users), List.of()));
+        BackupFile users = new BackupFile(START.plusSeconds(15), 10, 10, full.label(), A, 10, 15, BackupFile.Keys.NONE);
+        RestorePlan plan = new RestoreTarget.AtRevision(10).plan(new StoredLineage(A, List.of(full, users), List.of()));
         assertThat(plan.avoiding(new UnreadableBackupException(users, "it is truncated"))
                         .warnings())
                 .last()
@@ -137,7 +135,7 @@ class SharedStoreTest {
             BackupListing.list(
                     store,
                     Catalog.read(store),
-                    Catalog.read(store).histories(),
+                    Catalog.read(store).lineages(),
                     range -> lines.add(range.describe()),
                     warnings::add);
         }

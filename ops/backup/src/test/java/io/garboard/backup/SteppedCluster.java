@@ -5,10 +5,10 @@ import io.garboard.core.cluster.ClusterMember;
 import io.garboard.core.command.EncryptionState;
 import io.garboard.core.membership.CommandFormat;
 import io.garboard.core.peer.LocalLinks;
-import io.garboard.core.service.Answers;
 import io.garboard.core.service.Member;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.ResponseCallback;
+import io.garboard.core.service.Responses;
 import io.garboard.encryption.config.EncryptionSettings;
 import io.garboard.encryption.keyring.Keyring;
 import io.garboard.encryption.keyring.KeyringEditor;
@@ -131,13 +131,13 @@ final class SteppedCluster {
         }
     }
 
-    <T> T call(Consumer<ResponseCallback<T>> request) throws Answers.RefusedException {
-        CompletableFuture<T> answer = Answers.ask(request);
+    <T> T call(Consumer<ResponseCallback<T>> request) throws Responses.RefusedException {
+        CompletableFuture<T> answer = Responses.ask(request);
         runUntil(answer::isDone);
         try {
             return answer.join();
         } catch (CompletionException e) {
-            throw (Answers.RefusedException) Objects.requireNonNull(e.getCause());
+            throw (Responses.RefusedException) Objects.requireNonNull(e.getCause());
         }
     }
 
@@ -146,7 +146,7 @@ final class SteppedCluster {
         void call(RequestContext context, Q request, ResponseCallback<R> callback);
     }
 
-    <Q, R> R call(Rpc<Q, R> method, Q request) throws Answers.RefusedException {
+    <Q, R> R call(Rpc<Q, R> method, Q request) throws Responses.RefusedException {
         return call(callback -> method.call(RequestContext.INTERNAL, request, callback));
     }
 

@@ -5,7 +5,7 @@ import io.garboard.core.auth.PlainPasswords;
 import io.garboard.core.command.MembershipChange;
 import io.garboard.core.compaction.AutoCompaction;
 import io.garboard.core.datadir.DataDir;
-import io.garboard.core.datadir.MemoryEngines;
+import io.garboard.core.datadir.MemoryBackends;
 import io.garboard.core.datadir.Name;
 import io.garboard.core.datadir.TestStorage;
 import io.garboard.core.lease.LessorConfig;
@@ -56,7 +56,7 @@ final class SteppedMember {
     final long id;
     private final SteppedCluster cluster;
     private final FaultDisk disk = new FaultDisk();
-    private final MemoryEngines engines = new MemoryEngines();
+    private final MemoryBackends backends = new MemoryBackends();
     private final DataDir dir = DataDir.of(disk, Path.of("/data"), WAL);
 
     SteppedThreads threads;
@@ -72,18 +72,18 @@ final class SteppedMember {
         this.cluster = cluster;
     }
 
-    StateMachineStorage engine() {
-        return engines.of(dir);
+    StateMachineStorage backend() {
+        return backends.of(dir);
     }
 
-    StateMachineStorage emptyEngine() throws IOException {
+    StateMachineStorage emptyBackend() throws IOException {
         disk.deleteTree(dir.path(Name.STORAGE));
-        return engine();
+        return backend();
     }
 
     /** Makes the WAL for an engine that a restore has filled. */
     void bootstrapRestored() throws Exception {
-        LogBootstrap.begin(engine());
+        LogBootstrap.initializeRestored(backend());
         NodeLog.create(
                 new WalEnvironment(disk, cluster.random),
                 WAL,
@@ -109,7 +109,7 @@ final class SteppedMember {
             }
         }
         WriteBatch batch = new WriteBatch();
-        try (ReadView view = original.engine().openReadView()) {
+        try (ReadView view = original.backend().openReadView()) {
             for (Table table : Tables.ALL) {
                 try (RowCursor rows = view.scan(table, new byte[0], null)) {
                     while (rows.next()) {
@@ -118,7 +118,7 @@ final class SteppedMember {
                 }
             }
         }
-        engine().commit(batch);
+        backend().commit(batch);
     }
 
     void start() throws Exception {
@@ -128,7 +128,7 @@ final class SteppedMember {
         MemberConfig config = new MemberConfig(
                 "m" + id,
                 List.of("http://m" + id + ".test:2379"),
-                ClusterSettings.found(cluster.founders()),
+                ClusterSettings.bootstrap(cluster.founders()),
                 WAL,
                 true,
                 -1,
@@ -156,7 +156,7 @@ final class SteppedMember {
         RaftMember member = RaftMember.start(
                 config,
                 environment,
-                TestStorage.open(dir, engines.on(disk)),
+                TestStorage.open(dir, backends.on(disk)),
                 AutoCompaction.off(),
                 MemberObservers.NONE,
                 (reason, cause) -> {

@@ -8,12 +8,12 @@ import io.garboard.core.command.RewriteRows;
 import io.garboard.core.member.RaftMember;
 import io.garboard.core.peer.wire.PeerEncryptionResponse;
 import io.garboard.core.row.RowDecryptor;
-import io.garboard.core.service.Answers;
 import io.garboard.core.service.BackupService;
 import io.garboard.core.service.EncryptionService;
-import io.garboard.core.service.EncryptionService.MemberAnswer;
+import io.garboard.core.service.EncryptionService.MemberResponse;
 import io.garboard.core.service.EncryptionService.RowVisitor;
 import io.garboard.core.service.ResponseCallback;
+import io.garboard.core.service.Responses;
 import io.garboard.core.service.SnapshotStream;
 import io.garboard.etcd.rpc.HashKVResponse;
 import java.io.IOException;
@@ -31,7 +31,7 @@ record SteppedPorts(RaftMember member, SteppedCluster cluster) implements Backup
     private <T> void call(Consumer<ResponseCallback<T>> request, ResponseCallback<T> callback) {
         try {
             callback.succeed(cluster.call(request));
-        } catch (Answers.RefusedException e) {
+        } catch (Responses.RefusedException e) {
             callback.fail(e.error());
         }
     }
@@ -111,8 +111,8 @@ record SteppedPorts(RaftMember member, SteppedCluster cluster) implements Backup
     }
 
     @Override
-    public void ask(Consumer<List<MemberAnswer>> done) {
-        CompletableFuture<List<MemberAnswer>> answers = new CompletableFuture<>();
+    public void ask(Consumer<List<MemberResponse>> done) {
+        CompletableFuture<List<MemberResponse>> answers = new CompletableFuture<>();
         member.encryption().ask(answers::complete);
         cluster.runUntil(answers::isDone);
         done.accept(answers.join());

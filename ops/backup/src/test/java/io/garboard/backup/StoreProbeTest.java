@@ -100,7 +100,7 @@ class StoreProbeTest {
     }
 
     private long fullBackups() throws Exception {
-        return task.history().files().stream().filter(BackupFile::isFull).count();
+        return task.lineage().files().stream().filter(BackupFile::isFull).count();
     }
 
     @ParameterizedTest

@@ -46,7 +46,7 @@ public final class ConsoleService implements AutoCloseable {
     /** Confined to {@link #thread}. */
     private final RecentChanges changes;
     /** Guarded by this. */
-    private CompletableFuture<OverviewResponse> overviewOnItsWay =
+    private CompletableFuture<OverviewResponse> pendingOverview =
             CompletableFuture.completedFuture(OverviewResponse.getDefaultInstance());
 
     /**
@@ -74,13 +74,13 @@ public final class ConsoleService implements AutoCloseable {
     /** Reports the storage usage by resource and namespace. */
     public void space(RequestContext context, SpaceRequest request, ResponseCallback<SpaceResponse> callback) {
         if (permits(context, callback)) {
-            answer(space.ask(), callback);
+            respond(space.poll(), callback);
         }
     }
 
     public void traffic(RequestContext context, TrafficRequest request, ResponseCallback<TrafficResponse> callback) {
         if (permits(context, callback)) {
-            answer(later(traffic::ask), callback);
+            respond(submit(traffic::poll), callback);
         }
     }
 
@@ -90,28 +90,28 @@ public final class ConsoleService implements AutoCloseable {
             // Report outages without authentication, because logging in needs a quorum.
             callback.succeed(outages);
         } else if (permits(context, callback)) {
-            answer(sharedOverview(), callback);
+            respond(sharedOverview(), callback);
         }
     }
 
     public void object(RequestContext context, ObjectRequest request, ResponseCallback<ObjectResponse> callback) {
         if (permits(context, callback)) {
-            answer(later(() -> objects.of(request.getKey())), callback);
+            respond(submit(() -> objects.of(request.getKey())), callback);
         }
     }
 
     public void changes(RequestContext context, ChangesRequest request, ResponseCallback<ChangesResponse> callback) {
         if (permits(context, callback)) {
-            answer(later(() -> changes.ask(request.getPrefix())), callback);
+            respond(submit(() -> changes.poll(request.getPrefix())), callback);
         }
     }
 
     /** Reads the cluster overview. That may take seconds, so concurrent callers share one read. */
     private synchronized CompletableFuture<OverviewResponse> sharedOverview() {
-        if (overviewOnItsWay.isDone()) {
-            overviewOnItsWay = later(overview::read);
+        if (pendingOverview.isDone()) {
+            pendingOverview = submit(overview::read);
         }
-        return overviewOnItsWay;
+        return pendingOverview;
     }
 
     private boolean permits(RequestContext context, ResponseCallback<?> callback) {
@@ -122,7 +122,7 @@ public final class ConsoleService implements AutoCloseable {
         return refusal == null;
     }
 
-    private <T> CompletableFuture<T> later(Callable<T> task) {
+    private <T> CompletableFuture<T> submit(Callable<T> task) {
         CompletableFuture<T> outcome = new CompletableFuture<>();
         try {
             thread.execute(() -> {
@@ -138,7 +138,7 @@ public final class ConsoleService implements AutoCloseable {
         return outcome;
     }
 
-    private static <T> void answer(CompletableFuture<T> outcome, ResponseCallback<T> callback) {
+    private static <T> void respond(CompletableFuture<T> outcome, ResponseCallback<T> callback) {
         var unused = outcome.whenComplete((response, failure) -> {
             if (failure == null) {
                 callback.succeed(response);

@@ -1,7 +1,7 @@
 package io.garboard.console;
 
 import com.google.protobuf.ByteString;
-import io.garboard.core.row.AnswerBuffer;
+import io.garboard.core.row.ResponseBuffer;
 import io.garboard.core.service.KvService;
 import io.garboard.core.service.RequestContext;
 import io.garboard.etcd.rpc.RangeRequest;
@@ -35,15 +35,15 @@ public final class KeyReader {
 
     /** Reads a range. A failure is thrown as an IOException with the member's error text. */
     public RangeResponse read(RangeRequest request) throws IOException, InterruptedException {
-        Answer<RangeResponse> answer = new Answer<>();
-        kv.range(RequestContext.INTERNAL, request, answer);
-        return answer.await();
+        BlockingCallback<RangeResponse> callback = new BlockingCallback<>();
+        kv.range(RequestContext.INTERNAL, request, callback);
+        return callback.await();
     }
 
     /** Reads a range. The rows of a large result go to {@code rows} instead of into the response. */
-    public RangeResponse read(RangeRequest request, AnswerBuffer rows) throws IOException, InterruptedException {
-        Answer<RangeResponse> answer = new Answer<>();
-        kv.range(RequestContext.INTERNAL, request, rows, answer);
-        return answer.await();
+    public RangeResponse read(RangeRequest request, ResponseBuffer rows) throws IOException, InterruptedException {
+        BlockingCallback<RangeResponse> callback = new BlockingCallback<>();
+        kv.range(RequestContext.INTERNAL, request, rows, callback);
+        return callback.await();
     }
 }

@@ -2,7 +2,7 @@ package io.garboard.console;
 
 import com.google.protobuf.ByteString;
 import io.garboard.core.error.EtcdError;
-import io.garboard.core.row.AnswerBuffer;
+import io.garboard.core.row.ResponseBuffer;
 import io.garboard.core.service.KvService;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.ResponseCallback;
@@ -56,7 +56,7 @@ public final class FakeKv implements KvService {
     public void range(
             RequestContext context,
             RangeRequest request,
-            AnswerBuffer buffer,
+            ResponseBuffer buffer,
             ResponseCallback<RangeResponse> callback) {
         if (failure != null) {
             callback.fail(failure);
@@ -67,7 +67,7 @@ public final class FakeKv implements KvService {
         callback.succeed(answer(request, buffer));
     }
 
-    private RangeResponse answer(RangeRequest request, @Nullable AnswerBuffer buffer) {
+    private RangeResponse answer(RangeRequest request, @Nullable ResponseBuffer buffer) {
         Collection<KeyValue> found = request.getRangeEnd().isEmpty()
                 ? rows.subMap(request.getKey(), true, request.getKey(), true).values()
                 : request.getRangeEnd().equals(KeyReader.ALL)

@@ -37,7 +37,9 @@ public final class ObjectText {
                 // The value is not valid JSON, but may still be plain text.
             }
         }
-        return isText(value) ? YamlText.bounded(value.toStringUtf8()) : comment(value, "that are not a Kubernetes object");
+        return isText(value)
+                ? YamlText.bounded(value.toStringUtf8())
+                : comment(value, "that are not a Kubernetes object");
     }
 
     private static boolean isText(ByteString value) {

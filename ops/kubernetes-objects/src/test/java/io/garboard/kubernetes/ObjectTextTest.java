@@ -113,7 +113,7 @@ class ObjectTextTest {
     }
 
     @Test
-    void cutsWhatNobodyReads() {
+    void truncatesOversizedText() {
         String line = "x".repeat(1 << 20);
         // A Pod of nothing but empty containers: spec = 2, containers = 2.
         ByteString containers = ByteString.copyFrom(new byte[] {0x12, 0});
@@ -135,7 +135,7 @@ class ObjectTextTest {
     }
 
     @Test
-    void takesAnything() throws IOException {
+    void arbitraryInputNeverThrows() throws IOException {
         Long only = Long.getLong("seed");
         String[] names = {"config-map", "custom-resource", "deployment", "event", "lease", "pod", "service"};
         for (long seed = only == null ? 0 : only; seed < (only == null ? SEEDS : only + 1); seed++) {

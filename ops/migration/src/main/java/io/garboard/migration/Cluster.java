@@ -3,13 +3,13 @@ package io.garboard.migration;
 import com.google.protobuf.ByteString;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.error.EtcdError.GrpcCode;
-import io.garboard.core.service.Answers;
-import io.garboard.core.service.Answers.RefusedException;
 import io.garboard.core.service.CopyMark;
 import io.garboard.core.service.Member;
 import io.garboard.core.service.Ranges;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.ResponseCallback;
+import io.garboard.core.service.Responses;
+import io.garboard.core.service.Responses.RefusedException;
 import io.garboard.core.service.SnapshotStream;
 import io.garboard.etcd.mvcc.KeyValue;
 import io.garboard.etcd.rpc.DeleteRangeRequest;
@@ -41,10 +41,10 @@ public record Cluster(String name, Member member, RequestContext context) {
     }
 
     /** Sends an idempotent request, and retries while the cluster is UNAVAILABLE, as during a leader change. */
-    <Q, T> T ask(Method<Q, T> method, Q request) throws IOException {
+    <Q, T> T send(Method<Q, T> method, Q request) throws IOException {
         for (int attempt = 0; ; attempt++) {
             try {
-                return Answers.await(callback -> method.call(context, request, callback));
+                return Responses.await(callback -> method.call(context, request, callback));
             } catch (RefusedException e) {
                 if (e.error().code() != GrpcCode.UNAVAILABLE || attempt == ATTEMPTS_MAX) {
                     throw e;
@@ -55,9 +55,9 @@ public record Cluster(String name, Member member, RequestContext context) {
     }
 
     /** Sends a request with retries, but returns null if it fails with the {@code expected} error. */
-    <Q, T> @Nullable T askUnless(EtcdError expected, Method<Q, T> method, Q request) throws IOException {
+    <Q, T> @Nullable T sendIgnoring(EtcdError expected, Method<Q, T> method, Q request) throws IOException {
         try {
-            return ask(method, request);
+            return send(method, request);
         } catch (RefusedException e) {
             if (e.error() != expected) {
                 throw e;
@@ -80,7 +80,7 @@ public record Cluster(String name, Member member, RequestContext context) {
                 .addCompare(Txns.never(ANY))
                 .addSuccess(Txns.put(ANY, ByteString.EMPTY))
                 .build();
-        return ask(member.kv()::txn, txn).getHeader().getRevision();
+        return send(member.kv()::txn, txn).getHeader().getRevision();
     }
 
     long id() throws IOException {
@@ -109,17 +109,17 @@ public record Cluster(String name, Member member, RequestContext context) {
         if (!value.equals(value(key))) {
             PutRequest request =
                     PutRequest.newBuilder().setKey(key).setValue(value).build();
-            var unused = ask(member.kv()::put, request);
+            var unused = send(member.kv()::put, request);
         }
     }
 
     void delete(ByteString key) throws IOException {
         DeleteRangeRequest request = DeleteRangeRequest.newBuilder().setKey(key).build();
-        var unused = ask(member.kv()::deleteRange, request);
+        var unused = send(member.kv()::deleteRange, request);
     }
 
     private RangeResponse range(RangeRequest.Builder request) throws IOException {
-        return ask(member.kv()::range, request.build());
+        return send(member.kv()::range, request.build());
     }
 
     private static RangeRequest.Builder countAt(long revision) {
@@ -128,7 +128,7 @@ public record Cluster(String name, Member member, RequestContext context) {
 
     private boolean isReadable(long revision) throws IOException {
         RangeRequest request = countAt(revision).build();
-        RangeResponse response = askUnless(EtcdError.COMPACTED, member.kv()::range, request);
+        RangeResponse response = sendIgnoring(EtcdError.COMPACTED, member.kv()::range, request);
         return response != null;
     }
 
@@ -143,7 +143,8 @@ public record Cluster(String name, Member member, RequestContext context) {
     HashKVResponse hash(long revision) throws IOException {
         HashKVRequest request = HashKVRequest.newBuilder().setRevision(revision).build();
         try {
-            return Answers.await(HASH_SECONDS, callback -> member.maintenance().hashKv(context, request, callback));
+            return Responses.await(
+                    HASH_SECONDS, callback -> member.maintenance().hashKv(context, request, callback));
         } catch (RefusedException e) {
             if (e.error() != EtcdError.COMPACTED) {
                 throw e;
@@ -153,7 +154,7 @@ public record Cluster(String name, Member member, RequestContext context) {
     }
 
     /** Warms the member's page cache by streaming a snapshot, so that a following HashKV reads from memory. */
-    void warm() throws IOException, InterruptedException {
+    void warmPageCache() throws IOException, InterruptedException {
         Semaphore ready = new Semaphore(0);
         SnapshotStream snapshot = member.maintenance().snapshot(context, ready::release);
         try {

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Comparison implements AutoCloseable {
 
-    private static final long ANSWER_MILLIS = 30_000;
+    private static final long TIMEOUT_MILLIS = 30_000;
 
     private final Cluster source;
     private final Cluster target;
@@ -26,13 +26,13 @@ final class Comparison implements AutoCloseable {
     /** The digests of the source's revisions that have not been compared with the target's yet. */
     private final Queue<HashCode> changes = new ArrayDeque<>();
 
-    private final RevisionStream made;
+    private final RevisionStream targetChanges;
 
     private Comparison(Cluster source, Cluster target, long revision) {
         this.source = source;
         this.target = target;
         this.revision = revision;
-        this.made = new RevisionStream(target, revision + 1);
+        this.targetChanges = new RevisionStream(target, revision + 1);
     }
 
     /**
@@ -85,7 +85,7 @@ final class Comparison implements AutoCloseable {
     /** Compares the queued source revisions with the target's events. The target must already have them all. */
     void requireSameChanges() throws IOException, InterruptedException {
         for (HashCode expected = changes.poll(); expected != null; expected = changes.poll()) {
-            Change found = made.next(ANSWER_MILLIS);
+            Change found = targetChanges.next(TIMEOUT_MILLIS);
             if (found == null) {
                 throw new IOException(target.name() + " did not report its last write before the timeout");
             }
@@ -98,6 +98,6 @@ final class Comparison implements AutoCloseable {
 
     @Override
     public void close() {
-        made.close();
+        targetChanges.close();
     }
 }

@@ -1,7 +1,7 @@
 package io.garboard.migration;
 
 import io.garboard.core.error.EtcdError;
-import io.garboard.core.service.Answers.RefusedException;
+import io.garboard.core.service.Responses.RefusedException;
 import io.garboard.migration.RevisionStream.Change;
 import java.io.IOException;
 

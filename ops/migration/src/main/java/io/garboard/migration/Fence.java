@@ -1,7 +1,7 @@
 package io.garboard.migration;
 
 import io.garboard.core.error.EtcdError;
-import io.garboard.core.service.Answers.RefusedException;
+import io.garboard.core.service.Responses.RefusedException;
 import io.garboard.etcd.rpc.AlarmMember;
 import io.garboard.etcd.rpc.AlarmRequest;
 import io.garboard.etcd.rpc.AlarmRequest.AlarmAction;
@@ -31,7 +31,7 @@ final class Fence {
                 .setMemberID(member)
                 .setAlarm(type)
                 .build();
-        return cluster.ask(cluster.member().maintenance()::alarm, request).getAlarmsList();
+        return cluster.send(cluster.member().maintenance()::alarm, request).getAlarmsList();
     }
 
     void raise() throws IOException {
@@ -49,7 +49,7 @@ final class Fence {
     }
 
     /** Waits until every proxy's read lease has expired, so that none serves reads from the fenced cluster. */
-    void awaitSilence() throws InterruptedException {
+    void awaitReadLeaseExpiry() throws InterruptedException {
         scheduler.sleep(raisedNanos + TimeUnit.MILLISECONDS.toNanos(Takeover.PAUSE_MILLIS) - scheduler.nanoTime());
     }
 

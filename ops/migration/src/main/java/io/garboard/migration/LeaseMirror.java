@@ -50,14 +50,14 @@ final class LeaseMirror {
     }
 
     private void grant(long id) throws IOException {
-        LeaseTimeToLiveRequest question =
+        LeaseTimeToLiveRequest ttlRequest =
                 LeaseTimeToLiveRequest.newBuilder().setID(id).build();
-        LeaseTimeToLiveResponse found = source.ask(source.member().lease()::timeToLive, question);
+        LeaseTimeToLiveResponse found = source.send(source.member().lease()::timeToLive, ttlRequest);
         LeaseGrantRequest request = LeaseGrantRequest.newBuilder()
                 .setID(id)
                 .setTTL(found.getGrantedTTL() > 0 ? found.getGrantedTTL() : GONE_TTL_SECONDS)
                 .build();
-        var unused = target.askUnless(EtcdError.LEASE_EXISTS, target.member().lease()::grant, request);
+        var unused = target.sendIgnoring(EtcdError.LEASE_EXISTS, target.member().lease()::grant, request);
         // Schedules an immediate renewal, since a lease that already existed may be about to expire.
         renewals.put(id, System.nanoTime());
     }
@@ -70,7 +70,7 @@ final class LeaseMirror {
             }
             LeaseKeepAliveRequest request =
                     LeaseKeepAliveRequest.newBuilder().setID(lease.getKey()).build();
-            LeaseKeepAliveResponse renewed = target.ask(target.member().lease()::keepAlive, request);
+            LeaseKeepAliveResponse renewed = target.send(target.member().lease()::keepAlive, request);
             if (renewed.getTTL() <= 0) {
                 throw new IOException("lease " + Long.toHexString(lease.getKey()) + " expired early at " + target.name()
                         + ": restart the migration from a new snapshot");
@@ -88,28 +88,28 @@ final class LeaseMirror {
      */
     synchronized boolean align(long written, CopyCheck requireCopy) throws IOException {
         // Lists the leases before the check, so that no lease granted after a takeover is ever revoked.
-        Set<Long> there = idsOf(leases(target));
+        Set<Long> targetLeases = idsOf(leases(target));
         LeaseLeasesResponse all = leases(source);
         Set<Long> wanted = idsOf(all);
         requireCopy.check();
         for (long id : wanted) {
-            if (!there.contains(id)) {
+            if (!targetLeases.contains(id)) {
                 grant(id);
             } else {
                 renewals.putIfAbsent(id, System.nanoTime());
             }
         }
-        there.removeAll(wanted);
+        targetLeases.removeAll(wanted);
         if (written < all.getHeader().getRevision()) {
             // The target lags, so the surplus leases may still have keys there and must not be revoked yet.
-            there.forEach(id -> renewals.putIfAbsent(id, System.nanoTime()));
-            return there.isEmpty();
+            targetLeases.forEach(id -> renewals.putIfAbsent(id, System.nanoTime()));
+            return targetLeases.isEmpty();
         }
-        for (long id : there) {
+        for (long id : targetLeases) {
             LeaseRevokeRequest request =
                     LeaseRevokeRequest.newBuilder().setID(id).build();
-            var unused =
-                    target.askUnless(EtcdError.LEASE_NOT_FOUND, target.member().lease()::revoke, request);
+            var unused = target.sendIgnoring(
+                    EtcdError.LEASE_NOT_FOUND, target.member().lease()::revoke, request);
             renewals.remove(id);
         }
         return true;
@@ -122,7 +122,7 @@ final class LeaseMirror {
     }
 
     private static LeaseLeasesResponse leases(Cluster cluster) throws IOException {
-        return cluster.ask(cluster.member().lease()::leases, LeaseLeasesRequest.getDefaultInstance());
+        return cluster.send(cluster.member().lease()::leases, LeaseLeasesRequest.getDefaultInstance());
     }
 
     private static Set<Long> idsOf(LeaseLeasesResponse leases) {

@@ -21,16 +21,16 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Migration implements AutoCloseable {
 
-    private static final long LOOK_MILLIS = 1_000;
+    private static final long POLL_MILLIS = 1_000;
     /**
      * The source is fenced only when the target lags by fewer revisions than this, since clients wait for those. The
      * limit doubles up to a maximum if the target does not get that close.
      */
-    private static final long NEARLY_ALL_BEHIND = 100;
+    private static final long SWITCH_LAG = 100;
 
-    private static final long NEARLY_ALL_BEHIND_MAX = 1_000;
+    private static final long SWITCH_LAG_MAX = 1_000;
 
-    private static final long NOT_TOLD = -1;
+    private static final long UNKNOWN_REVISION = -1;
     private static final long ALIGN_NANOS = TimeUnit.SECONDS.toNanos(5);
     private static final int ATTEMPTS_MAX = 20;
     private static final long PAUSE_MILLIS = 500;
@@ -46,12 +46,12 @@ public final class Migration implements AutoCloseable {
     private final Thread renewals = new Thread(this::renew, "leases");
     private final RevisionStream changes;
     private final RevisionWriter writer;
-    private volatile String leaseTrouble = "";
+    private volatile String leaseError = "";
     private long sourceCompacted;
     private long targetCompacted;
     private long alignedNanos;
     /** Whether the outcome of the promotion is unknown, so that the target may have taken over or may still do so. */
-    private boolean undecided;
+    private boolean promotionInDoubt;
     /** The running comparison of source and target during a switchover; null at other times. */
     private @Nullable Comparison comparison;
 
@@ -110,20 +110,20 @@ public final class Migration implements AutoCloseable {
 
     /** Throws if users or roles have changed since the snapshot, which is the only way to copy them. */
     private void requireSameUsers() throws IOException {
-        long ofSource = usersRevision(source);
-        long ofTarget = usersRevision(target);
-        if (ofSource != ofTarget && ofSource != NOT_TOLD && ofTarget != NOT_TOLD) {
+        long ofSource = authRevision(source);
+        long ofTarget = authRevision(target);
+        if (ofSource != ofTarget && ofSource != UNKNOWN_REVISION && ofTarget != UNKNOWN_REVISION) {
             throw new IOException("users or roles of " + source.name() + " have changed since " + target.name()
                     + " was copied: restart the migration from a new snapshot");
         }
     }
 
-    /** Returns the auth revision, 0 if authentication is off, or {@link #NOT_TOLD} for etcd 3.4. */
-    private static long usersRevision(Cluster cluster) throws IOException {
-        AuthStatusResponse status = cluster.askUnless(
+    /** Returns the auth revision, 0 if authentication is off, or {@link #UNKNOWN_REVISION} for etcd 3.4. */
+    private static long authRevision(Cluster cluster) throws IOException {
+        AuthStatusResponse status = cluster.sendIgnoring(
                 EtcdError.NOT_SERVED, cluster.member().auth()::status, AuthStatusRequest.getDefaultInstance());
         if (status == null) {
-            return NOT_TOLD;
+            return UNKNOWN_REVISION;
         }
         return status.getEnabled() ? status.getAuthRevision() : 0;
     }
@@ -132,10 +132,10 @@ public final class Migration implements AutoCloseable {
         try {
             while (true) {
                 leases.renew();
-                TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
+                TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
             }
         } catch (IOException e) {
-            leaseTrouble = String.valueOf(e.getMessage());
+            leaseError = String.valueOf(e.getMessage());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
@@ -150,21 +150,21 @@ public final class Migration implements AutoCloseable {
     }
 
     /** Replicates until the target lags by fewer revisions than the threshold, which doubles up to a limit. */
-    private void follow(long enoughBehindAtFirst) throws IOException, InterruptedException {
-        long told = 0;
-        long enoughBehind = enoughBehindAtFirst;
+    private void follow(long initialLagLimit) throws IOException, InterruptedException {
+        long reportedNanos = 0;
+        long lagLimit = initialLagLimit;
         while (true) {
-            Change change = scheduler.poll(changes, LOOK_MILLIS);
+            Change change = scheduler.poll(changes, POLL_MILLIS);
             if (change != null) {
                 write(change);
             } else {
                 writer.flush();
             }
             long now = scheduler.nanoTime();
-            if (change == null || now - told > TimeUnit.MILLISECONDS.toNanos(LOOK_MILLIS)) {
-                told = now;
-                if (!leaseTrouble.isEmpty()) {
-                    throw new IOException(leaseTrouble);
+            if (change == null || now - reportedNanos > TimeUnit.MILLISECONDS.toNanos(POLL_MILLIS)) {
+                reportedNanos = now;
+                if (!leaseError.isEmpty()) {
+                    throw new IOException(leaseError);
                 }
                 long behind = source.revision() - writer.written();
                 if (behind <= 0) {
@@ -172,11 +172,11 @@ public final class Migration implements AutoCloseable {
                 }
                 progress.accept(target.name() + " is at revision " + writer.written() + ", " + behind + " behind "
                         + source.name());
-                if (behind < enoughBehind) {
+                if (behind < lagLimit) {
                     return;
                 }
-                enoughBehind = Math.min(2 * enoughBehind, NEARLY_ALL_BEHIND_MAX);
-                alignNowAndThen(now);
+                lagLimit = Math.min(2 * lagLimit, SWITCH_LAG_MAX);
+                alignPeriodically(now);
             }
         }
     }
@@ -207,7 +207,7 @@ public final class Migration implements AutoCloseable {
         divergence.run();
     }
 
-    private void alignNowAndThen(long now) throws IOException, InterruptedException {
+    private void alignPeriodically(long now) throws IOException, InterruptedException {
         if (now - alignedNanos > ALIGN_NANOS) {
             alignedNanos = now;
             requireCopy();
@@ -227,7 +227,8 @@ public final class Migration implements AutoCloseable {
             CompactionRequest request =
                     CompactionRequest.newBuilder().setRevision(sourceCompacted).build();
             // The target is already compacted if the response to an earlier attempt was lost.
-            var unused = target.askUnless(EtcdError.COMPACTED, target.member().kv()::compact, request);
+            var unused =
+                    target.sendIgnoring(EtcdError.COMPACTED, target.member().kv()::compact, request);
             targetCompacted = sourceCompacted;
         }
     }
@@ -240,19 +241,19 @@ public final class Migration implements AutoCloseable {
     public long switchOver() throws IOException, InterruptedException {
         // The source is already fenced if an earlier switch attempt was killed.
         boolean isFenced = fence.isUp();
-        undecided = false;
+        promotionInDoubt = false;
         try {
             requireNoDivergence();
-            follow(NEARLY_ALL_BEHIND);
+            follow(SWITCH_LAG);
             if (!isFenced) {
                 // Warms the page cache. Otherwise HashKV would read from disk while it blocks writes.
                 progress.accept("warming the page cache of " + source.name() + " before the comparison");
-                source.warm();
-                follow(NEARLY_ALL_BEHIND);
+                source.warmPageCache();
+                follow(SWITCH_LAG);
             }
             Comparison same = compareAll();
             comparison = same;
-            follow(NEARLY_ALL_BEHIND);
+            follow(SWITCH_LAG);
             writer.flush();
             same.requireSameChanges();
             long began = scheduler.nanoTime();
@@ -265,7 +266,7 @@ public final class Migration implements AutoCloseable {
             same.close();
             comparison = null;
             alignCompaction();
-            fence.awaitSilence();
+            fence.awaitReadLeaseExpiry();
             requireSameUsers();
             requireUntouched(last);
             fence.requireIntact();
@@ -275,7 +276,7 @@ public final class Migration implements AutoCloseable {
             return last;
         } catch (IOException | InterruptedException | RuntimeException e) {
             if (isFenced) {
-                lower();
+                liftFence();
             }
             throw e;
         }
@@ -290,7 +291,7 @@ public final class Migration implements AutoCloseable {
                 return same;
             }
             // The source was compacted during the comparison, so the target catches up before the retry.
-            follow(NEARLY_ALL_BEHIND);
+            follow(SWITCH_LAG);
         }
         throw new IOException("the compaction revisions of source and target do not converge");
     }
@@ -298,16 +299,16 @@ public final class Migration implements AutoCloseable {
     /** Throws if the target has changed by itself, as an etcd does by expiring leases that were not renewed. */
     private void requireUntouched(long last) throws IOException {
         long reached = target.revision();
-        if (!leaseTrouble.isEmpty()) {
-            throw new IOException(leaseTrouble);
+        if (!leaseError.isEmpty()) {
+            throw new IOException(leaseError);
         }
         if (reached != last) {
-            throw writer.intruded(reached, last);
+            throw writer.unexpectedRevision(reached, last);
         }
     }
 
     private void promote() throws IOException {
-        undecided = true;
+        promotionInDoubt = true;
         boolean inUse;
         try {
             inUse = promotion.promote();
@@ -315,7 +316,7 @@ public final class Migration implements AutoCloseable {
             // The promotion may have been applied despite the error, or may still be in flight.
             inUse = !promotion.ruleOut();
         }
-        undecided = false;
+        promotionInDoubt = false;
         if (!inUse) {
             throw new IOException(target.name() + " did not take over: restart the migration from a new snapshot");
         }
@@ -325,7 +326,7 @@ public final class Migration implements AutoCloseable {
         // Flushes first: if the last revision is already in flight, the loop would wait for a change in vain.
         writer.flush();
         while (writer.written() < last) {
-            Change change = scheduler.poll(changes, LOOK_MILLIS);
+            Change change = scheduler.poll(changes, POLL_MILLIS);
             if (change != null) {
                 write(change);
             }
@@ -336,13 +337,13 @@ public final class Migration implements AutoCloseable {
     }
 
     /** Lifts the fence after a failed switch, unless the target has or may have taken over. */
-    private void lower() throws InterruptedException {
+    private void liftFence() throws InterruptedException {
         for (int i = 0; i < ATTEMPTS_MAX; i++) {
             try {
-                if (!undecided) {
+                if (!promotionInDoubt) {
                     fence.lower();
                 }
-                if (!undecided && !fence.isUp()) {
+                if (!promotionInDoubt && !fence.isUp()) {
                     source.delete(Takeover.SWITCHING_KEY);
                     progress.accept("nothing was changed: " + source.name() + " takes writes again");
                     return;
@@ -352,7 +353,7 @@ public final class Migration implements AutoCloseable {
                     progress.accept(target.name() + " has taken over");
                     return;
                 }
-                undecided = false;
+                promotionInDoubt = false;
                 fence.lowerAll();
             } catch (IOException e) {
                 scheduler.sleep(TimeUnit.MILLISECONDS.toNanos(PAUSE_MILLIS));

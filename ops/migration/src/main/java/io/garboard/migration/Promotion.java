@@ -53,7 +53,10 @@ final class Promotion {
 
     /** Makes the target take over. Returns false if the migration was cancelled. */
     boolean promote() throws IOException {
-        return ifCopy(Txns.delete(CopyMark.KEY), Txns.delete(Takeover.SWITCHING_KEY), Txns.put(Takeover.KEY, sourceId))
+        return applyIfStillCopy(
+                        Txns.delete(CopyMark.KEY),
+                        Txns.delete(Takeover.SWITCHING_KEY),
+                        Txns.put(Takeover.KEY, sourceId))
                 || isDone();
     }
 
@@ -63,7 +66,7 @@ final class Promotion {
      * @throws IOException if the target is unrelated to the source, since the real target may be about to take over
      */
     boolean ruleOut() throws IOException {
-        if (ifCopy(Txns.put(CopyMark.KEY, givenUp)) || givenUp.equals(target.value(CopyMark.KEY))) {
+        if (applyIfStillCopy(Txns.put(CopyMark.KEY, givenUp)) || givenUp.equals(target.value(CopyMark.KEY))) {
             return true;
         }
         if (isDone()) {
@@ -74,7 +77,7 @@ final class Promotion {
     }
 
     /** Applies the operations to the target if its copy mark is unchanged. Returns whether they were applied. */
-    private boolean ifCopy(RequestOp... changes) throws IOException {
+    private boolean applyIfStillCopy(RequestOp... changes) throws IOException {
         if (!isPossible()) {
             return false;
         }
@@ -82,6 +85,6 @@ final class Promotion {
                 .addCompare(Txns.unchanged(CopyMark.KEY, markRevision))
                 .addAllSuccess(List.of(changes))
                 .build();
-        return target.ask(target.member().kv()::txn, txn).getSucceeded();
+        return target.send(target.member().kv()::txn, txn).getSucceeded();
     }
 }

@@ -35,9 +35,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class RevisionWriter {
 
-    private static final int UNDER_WAY_MAX = 128;
+    private static final int IN_FLIGHT_MAX = 128;
     private static final long BYTES_MAX = 8 << 20;
-    private static final long ANSWER_SECONDS = 30;
+    private static final long TIMEOUT_SECONDS = 30;
     /** The maximum number of retries without progress. */
     private static final int ATTEMPTS_MAX = 60;
 
@@ -48,7 +48,7 @@ final class RevisionWriter {
 
     private final Cluster target;
     private final Scheduler scheduler;
-    private final Deque<Pending> underWay = new ArrayDeque<>();
+    private final Deque<Pending> inFlight = new ArrayDeque<>();
     private long bytes;
     private long written;
     private Predecessors predecessors = new Predecessors();
@@ -59,21 +59,21 @@ final class RevisionWriter {
         private final Change change;
         private final TxnRequest txn;
         private volatile CompletableFuture<String> outcome = new CompletableFuture<>();
-        private volatile long madeAs;
+        private volatile long appliedRevision;
 
         Pending(Change change, TxnRequest txn) {
             this.change = change;
             this.txn = txn;
         }
 
-        boolean isMade() {
-            return outcome.getNow("not yet").isEmpty() && madeAs == change.revision();
+        boolean isApplied() {
+            return outcome.getNow("not yet").isEmpty() && appliedRevision == change.revision();
         }
 
         @Override
         public void succeed(TxnResponse response) {
             if (response.getSucceeded()) {
-                madeAs = response.getHeader().getRevision();
+                appliedRevision = response.getHeader().getRevision();
                 outcome.complete("");
             } else {
                 outcome.complete("it did not have the revision before " + change.revision());
@@ -100,24 +100,24 @@ final class RevisionWriter {
 
     /** Returns the revision up to which the target is known to have all changes. */
     long written() {
-        while (!underWay.isEmpty() && underWay.getFirst().isMade()) {
-            remove(underWay.getFirst());
+        while (!inFlight.isEmpty() && inFlight.getFirst().isApplied()) {
+            remove(inFlight.getFirst());
         }
         return written;
     }
 
     /** Sends a change to the target. Blocks while too many changes or bytes are in flight. */
     void write(Change change) throws IOException, InterruptedException {
-        while (underWay.size() >= UNDER_WAY_MAX || (bytes > BYTES_MAX && !underWay.isEmpty())) {
+        while (inFlight.size() >= IN_FLIGHT_MAX || (bytes > BYTES_MAX && !inFlight.isEmpty())) {
             awaitFirst();
         }
-        if (underWay.isEmpty() || predecessors.isExhausted()) {
+        if (inFlight.isEmpty() || predecessors.isExhausted()) {
             flush();
             predecessors = new Predecessors();
         }
         Pending next = new Pending(change, txn(change));
         predecessors.add(change);
-        underWay.add(next);
+        inFlight.add(next);
         bytes += next.txn.getSerializedSize();
         send(next);
     }
@@ -127,91 +127,91 @@ final class RevisionWriter {
     }
 
     void flush() throws IOException, InterruptedException {
-        while (!underWay.isEmpty()) {
+        while (!inFlight.isEmpty()) {
             awaitFirst();
         }
     }
 
     private void awaitFirst() throws IOException, InterruptedException {
-        Pending first = underWay.getFirst();
+        Pending first = inFlight.getFirst();
         for (int attempt = 0; ; attempt++) {
-            String trouble = outcome(first);
-            if (trouble.isEmpty()) {
-                if (first.madeAs != first.change.revision()) {
-                    throw intruded(first.madeAs, first.change.revision());
+            String failure = outcome(first);
+            if (failure.isEmpty()) {
+                if (first.appliedRevision != first.change.revision()) {
+                    throw unexpectedRevision(first.appliedRevision, first.change.revision());
                 }
                 remove(first);
                 return;
             }
             if (attempt == ATTEMPTS_MAX) {
-                throw new IOException(target.name() + " rejected revision " + first.change.revision() + ": " + trouble
-                        + hint(trouble));
+                throw new IOException(target.name() + " rejected revision " + first.change.revision() + ": " + failure
+                        + hint(failure));
             }
             if (attempt > 0) {
                 scheduler.sleep(TimeUnit.MILLISECONDS.toNanos(PAUSE_MILLIS));
             }
-            if (goOn()) {
+            if (resendUnapplied()) {
                 return;
             }
         }
     }
 
-    private static String hint(String trouble) {
-        return trouble.equals(EtcdError.TOO_MANY_OPS.text())
+    private static String hint(String failure) {
+        return failure.equals(EtcdError.TOO_MANY_OPS.text())
                 ? " (start it with a larger --max-txn-ops during the migration)"
                 : "";
     }
 
     private static String outcome(Pending one) throws InterruptedException {
         try {
-            return one.outcome.get(ANSWER_SECONDS, TimeUnit.SECONDS);
+            return one.outcome.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
         } catch (ExecutionException e) {
             throw new IllegalStateException("an outcome never completes exceptionally", e);
         } catch (TimeoutException e) {
-            return "timed out after " + ANSWER_SECONDS + " s";
+            return "timed out after " + TIMEOUT_SECONDS + " s";
         }
     }
 
     /** After a failed write, resends the changes that the target lacks. Returns whether the target had advanced. */
-    private boolean goOn() throws IOException, InterruptedException {
-        for (Pending one : underWay) {
+    private boolean resendUnapplied() throws IOException, InterruptedException {
+        for (Pending one : inFlight) {
             var unused = outcome(one);
         }
         // Waits out delayed writes. One could otherwise be applied again once the key in its guard is deleted.
         long reached = target.settledRevision();
-        long newest = underWay.getLast().change.revision();
+        long newest = inFlight.getLast().change.revision();
         if (reached > newest) {
-            throw intruded(reached, newest);
+            throw unexpectedRevision(reached, newest);
         }
-        boolean further = false;
-        while (!underWay.isEmpty() && underWay.getFirst().change.revision() <= reached) {
-            remove(underWay.getFirst());
-            further = true;
+        boolean advanced = false;
+        while (!inFlight.isEmpty() && inFlight.getFirst().change.revision() <= reached) {
+            remove(inFlight.getFirst());
+            advanced = true;
         }
-        for (Pending one : underWay) {
+        for (Pending one : inFlight) {
             one.outcome = new CompletableFuture<>();
             send(one);
         }
-        return further;
+        return advanced;
     }
 
-    IOException intruded(long found, long expected) {
+    IOException unexpectedRevision(long found, long expected) {
         return new IOException(target.name() + " is at revision " + found + " and not " + expected
                 + ": another client writes to it, or a lease has expired there. Restart the migration"
                 + " from a new snapshot");
     }
 
-    private void remove(Pending made) {
-        underWay.removeFirst();
-        bytes -= made.txn.getSerializedSize();
-        written = made.change.revision();
+    private void remove(Pending applied) {
+        inFlight.removeFirst();
+        bytes -= applied.txn.getSerializedSize();
+        written = applied.change.revision();
     }
 
     private TxnRequest txn(Change change) {
         TxnRequest.Builder txn = TxnRequest.newBuilder()
                 .addCompare(IS_COPY)
-                .addAllCompare(isNotMade(change))
-                .addAllCompare(predecessors.areMade());
+                .addAllCompare(notAppliedCompares(change))
+                .addAllCompare(predecessors.appliedCompares());
         change.events().forEach(event -> txn.addSuccess(operation(event)));
         return txn.build();
     }
@@ -229,7 +229,7 @@ final class RevisionWriter {
     }
 
     /** Guards against a duplicate by the first key's mod revision, since a deleted key may have been recreated. */
-    private static List<Compare> isNotMade(Change change) {
+    private static List<Compare> notAppliedCompares(Change change) {
         Event first = change.events().get(0);
         ByteString key = first.getKv().getKey();
         Compare older =
@@ -274,7 +274,7 @@ final class RevisionWriter {
             return putIsGone || deletions.size() > DELETIONS_MAX;
         }
 
-        List<Compare> areMade() {
+        List<Compare> appliedCompares() {
             List<Compare> compares = new ArrayList<>();
             Event last = put;
             if (last != null) {

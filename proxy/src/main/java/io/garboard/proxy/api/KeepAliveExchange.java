@@ -14,7 +14,7 @@ import io.grpc.Status;
 final class KeepAliveExchange extends StreamExchange<LeaseKeepAliveRequest, LeaseKeepAliveResponse> {
 
     private final LeaseService lease;
-    private boolean answering;
+    private boolean renewing;
     private boolean complete;
     private boolean waitingForRoom;
 
@@ -34,15 +34,15 @@ final class KeepAliveExchange extends StreamExchange<LeaseKeepAliveRequest, Leas
 
     @Override
     protected void received(LeaseKeepAliveRequest request) {
-        answering = true;
-        ask(lease::keepAlive, request, this::answer, error -> end(GrpcErrors.status(error)));
+        renewing = true;
+        ask(lease::keepAlive, request, this::respond, error -> end(GrpcErrors.status(error)));
     }
 
-    private void answer(LeaseKeepAliveResponse response) {
+    private void respond(LeaseKeepAliveResponse response) {
         if (!isOpen()) {
             return;
         }
-        answering = false;
+        renewing = false;
         send(response);
         if (complete) {
             end(Status.OK);
@@ -64,7 +64,7 @@ final class KeepAliveExchange extends StreamExchange<LeaseKeepAliveRequest, Leas
     @Override
     public void halfClosed() {
         complete = true;
-        if (!answering) {
+        if (!renewing) {
             end(Status.OK);
         }
     }

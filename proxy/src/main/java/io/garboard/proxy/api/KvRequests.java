@@ -2,7 +2,7 @@ package io.garboard.proxy.api;
 
 import com.google.protobuf.CodedOutputStream;
 import io.garboard.core.error.EtcdError;
-import io.garboard.core.row.AnswerBuffer;
+import io.garboard.core.row.ResponseBuffer;
 import io.garboard.core.service.KvService;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.ResponseCallback;
@@ -61,7 +61,7 @@ final class KvRequests implements KvService {
         if (refuse(checkRange(request), reply)) {
             return;
         }
-        AnswerBuffer buffer = request.getRangeEnd().isEmpty() ? null : reply.buffer();
+        ResponseBuffer buffer = request.getRangeEnd().isEmpty() ? null : reply.buffer();
         if (buffer == null) {
             kv.range(context, request, reply);
         } else if (buffer instanceof RowBuffer rows) {

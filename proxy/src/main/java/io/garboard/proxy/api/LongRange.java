@@ -77,14 +77,16 @@ record LongRange(
                 (part, callback) -> rest.next(
                         part,
                         new RangeReader.OnError<>(
-                                callback.map(none -> rest.isDone()), EtcdError.COMPACTED, () -> compacted(callback))));
+                                callback.map(none -> rest.isDone()),
+                                EtcdError.COMPACTED,
+                                () -> failCompacted(callback))));
     }
 
     /**
      * Fails a range whose revision was compacted while it was sent. A client that asked for the current revision
      * expects no compaction error, so it gets UNAVAILABLE, which it retries.
      */
-    private void compacted(ResponseCallback<?> callback) {
+    private void failCompacted(ResponseCallback<?> callback) {
         if (request.getRevision() > 0) {
             callback.fail(EtcdError.COMPACTED);
         } else {

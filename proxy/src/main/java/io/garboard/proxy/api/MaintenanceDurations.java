@@ -25,9 +25,9 @@ record MaintenanceDurations(MaintenanceService maintenance, Durations durations)
     }
 
     void defragment(RequestContext context, DefragmentRequest request, ResponseCallback<DefragmentResponse> callback) {
-        durations.defragmentationsUnderWay().incrementAndGet();
+        durations.defragmentationsInFlight().incrementAndGet();
         DurationObserver ended = nanos -> {
-            durations.defragmentationsUnderWay().decrementAndGet();
+            durations.defragmentationsInFlight().decrementAndGet();
             durations.observer(Durations.Kind.BACKEND_DEFRAG).observeNanos(nanos);
         };
         maintenance.defragment(context, request, new Timed<>(callback, ended));

@@ -87,10 +87,10 @@ public final class ServedMethods {
                         MaintenanceGrpc.getSnapshotMethod(),
                         (Opening<SnapshotResponse> opening) -> new SnapshotExchange(
                                 opening, maintenance, durations.observer(Durations.Kind.BACKEND_SNAPSHOT)))
-                .rest(MaintenanceGrpc.getServiceDescriptor());
+                .bindUnimplemented(MaintenanceGrpc.getServiceDescriptor());
         methods.unary(HealthGrpc.getCheckMethod(), request -> true, HealthExchange::check).stream(
                         HealthGrpc.getWatchMethod(), HealthExchange::new)
-                .rest(HealthGrpc.getServiceDescriptor());
+                .bindUnimplemented(HealthGrpc.getServiceDescriptor());
         AuthService auth = member.auth();
         methods.unary(AuthGrpc.getAuthenticateMethod(), auth::authenticate)
                 .unary(AuthGrpc.getAuthStatusMethod(), auth::status)

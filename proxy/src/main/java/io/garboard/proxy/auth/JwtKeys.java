@@ -82,31 +82,33 @@ record JwtKeys(@Nullable JWSSigner signer, JWSVerifier verifier) {
 
     private static JwtKeys pair(@Nullable Path publicFile, @Nullable Path privateFile)
             throws IOException, GeneralSecurityException, JOSEException {
-        PrivateKey own = privateFile == null ? null : PemFile.read(privateFile).privateKey();
-        PublicKey shown;
+        PrivateKey signingKey =
+                privateFile == null ? null : PemFile.read(privateFile).privateKey();
+        PublicKey verificationKey;
         if (publicFile != null) {
-            shown = PemFile.read(publicFile).publicKey();
-        } else if (own != null) {
-            shown = KeyEncodings.publicKeyOf(own);
+            verificationKey = PemFile.read(publicFile).publicKey();
+        } else if (signingKey != null) {
+            verificationKey = KeyEncodings.publicKeyOf(signingKey);
         } else {
             throw new GeneralSecurityException("pub-key is missing, and so is priv-key");
         }
-        if (own != null && !own.getAlgorithm().equals(shown.getAlgorithm())) {
+        if (signingKey != null && !signingKey.getAlgorithm().equals(verificationKey.getAlgorithm())) {
             throw mismatch();
         }
-        if (shown instanceof RSAPublicKey rsa) {
+        if (verificationKey instanceof RSAPublicKey rsa) {
             return new JwtKeys(
-                    own == null ? null : new RSASSASigner(own, Set.of(AllowWeakRSAKey.getInstance())),
+                    signingKey == null ? null : new RSASSASigner(signingKey, Set.of(AllowWeakRSAKey.getInstance())),
                     new RSASSAVerifier(rsa));
         }
-        if (shown instanceof ECPublicKey ec) {
-            return new JwtKeys(own == null ? null : new ECDSASigner((ECPrivateKey) own), new ECDSAVerifier(ec));
+        if (verificationKey instanceof ECPublicKey ec) {
+            return new JwtKeys(
+                    signingKey == null ? null : new ECDSASigner((ECPrivateKey) signingKey), new ECDSAVerifier(ec));
         }
-        if (!(shown instanceof EdECPublicKey)) {
-            throw new JOSEException("it is a " + shown.getAlgorithm() + " key");
+        if (!(verificationKey instanceof EdECPublicKey)) {
+            throw new JOSEException("it is a " + verificationKey.getAlgorithm() + " key");
         }
-        Ed25519 ed = new Ed25519(shown, own);
-        return new JwtKeys(own == null ? null : ed, ed);
+        Ed25519 ed = new Ed25519(verificationKey, signingKey);
+        return new JwtKeys(signingKey == null ? null : ed, ed);
     }
 
     /** Signs and verifies with the JDK's Ed25519, because Nimbus's implementation needs the Tink library. */

@@ -49,7 +49,7 @@ final class AccessLog {
 
     private static final int TEXT_CHARS_MAX = 256;
 
-    static final int FAILURES_A_WINDOW = 20;
+    static final int FAILURES_PER_WINDOW = 20;
     private static final long WINDOW_SECONDS = 60;
 
     /** A request to log when its call ends. The user is resolved first, since the request may change that user. */
@@ -156,7 +156,7 @@ final class AccessLog {
             if (number == 1) {
                 afterWindow.execute(this::endWindow);
             }
-            if (number <= FAILURES_A_WINDOW) {
+            if (number <= FAILURES_PER_WINDOW) {
                 String error = status.getDescription();
                 describe(LOG.atWarn(), method, context, audited)
                         .addKeyValue(
@@ -171,8 +171,10 @@ final class AccessLog {
         }
 
         private synchronized void endWindow() {
-            if (count > FAILURES_A_WINDOW) {
-                LOG.atWarn().addKeyValue("notLogged", count - FAILURES_A_WINDOW).log(message);
+            if (count > FAILURES_PER_WINDOW) {
+                LOG.atWarn()
+                        .addKeyValue("notLogged", count - FAILURES_PER_WINDOW)
+                        .log(message);
             }
             count = 0;
         }

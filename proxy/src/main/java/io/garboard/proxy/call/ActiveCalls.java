@@ -149,12 +149,12 @@ public final class ActiveCalls {
     void unaryEnds() {
         unaryEnded.increment();
         CompletableFuture<Void> waiting = idle;
-        if (waiting != null && unaryUnderWay() <= 0) {
+        if (waiting != null && unaryInFlight() <= 0) {
             waiting.complete(null);
         }
     }
 
-    long unaryUnderWay() {
+    long unaryInFlight() {
         // Read the ended count first: a call that ends in between is still counted, so 0 is never returned too early.
         long done = unaryEnded.sum();
         return unaryBegun.sum() - done;
@@ -173,7 +173,7 @@ public final class ActiveCalls {
     void add(StreamExchange<?, ?> stream) {
         streams.add(stream);
         if (stopping) {
-            stream.memberStops();
+            stream.endForShutdown();
         }
     }
 
@@ -200,7 +200,7 @@ public final class ActiveCalls {
     /** Starts a shutdown by ending long-lived streams, also those opened later. Other calls are still served. */
     public void endStreams() {
         stopping = true;
-        streams.forEach(StreamExchange::memberStops);
+        streams.forEach(StreamExchange::endForShutdown);
     }
 
     /** Refuses new calls and ends long-lived streams. The future completes when the last unary call has ended. */
@@ -209,7 +209,7 @@ public final class ActiveCalls {
         endStreams();
         CompletableFuture<Void> future = new CompletableFuture<>();
         idle = future;
-        if (unaryUnderWay() <= 0) {
+        if (unaryInFlight() <= 0) {
             future.complete(null);
         }
         return future;

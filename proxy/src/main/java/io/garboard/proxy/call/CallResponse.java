@@ -2,8 +2,8 @@ package io.garboard.proxy.call;
 
 import com.linecorp.armeria.common.HttpData;
 import com.linecorp.armeria.common.HttpResponse;
+import io.garboard.proxy.transport.ChunkedResponse;
 import io.garboard.proxy.transport.ClientConnection;
-import io.garboard.proxy.transport.PiecewiseResponse;
 import io.grpc.Status;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -65,12 +65,12 @@ abstract class CallResponse {
     /** A response that streams any number of messages. */
     static final class Streamed extends CallResponse {
         private final ResponseFraming framing;
-        private final PiecewiseResponse pieces;
+        private final ChunkedResponse pieces;
 
-        /** @param messageLeft called after each message has been written */
-        Streamed(ResponseFraming framing, ClientConnection connection, Runnable messageLeft) {
+        /** @param onMessageSent called after each message has been written */
+        Streamed(ResponseFraming framing, ClientConnection connection, Runnable onMessageSent) {
             this.framing = framing;
-            this.pieces = new PiecewiseResponse(connection, messageLeft);
+            this.pieces = new ChunkedResponse(connection, onMessageSent);
         }
 
         @Override

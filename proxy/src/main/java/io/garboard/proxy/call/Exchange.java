@@ -2,7 +2,7 @@ package io.garboard.proxy.call;
 
 import com.google.protobuf.MessageLite;
 import io.garboard.core.error.EtcdError;
-import io.garboard.core.row.AnswerBuffer;
+import io.garboard.core.row.ResponseBuffer;
 import io.garboard.core.service.Caller;
 import io.garboard.core.service.Credentials;
 import io.garboard.core.service.RequestContext;
@@ -64,14 +64,14 @@ public abstract class Exchange<I extends MessageLite, O extends MessageLite> {
 
         /** A buffer for the next response's rows; null if this transport cannot send rows in their stored encoding. */
         @Nullable
-        AnswerBuffer newBuffer();
+        ResponseBuffer newBuffer();
 
         /**
          * Sends a response together with its rows from {@link #newBuffer}, and empties that buffer.
          *
          * @return the size in bytes
          */
-        int send(O response, @Nullable AnswerBuffer rows);
+        int send(O response, @Nullable ResponseBuffer rows);
 
         /**
          * Sends the kept rows as the next part of one message, and empties the buffer. Only for a transport whose {@link
@@ -93,7 +93,7 @@ public abstract class Exchange<I extends MessageLite, O extends MessageLite> {
         void send(List<O> responses);
 
         /** The size that {@link #send} would return. Called on the thread that built the response. */
-        long sizeBytes(O response, @Nullable AnswerBuffer rows);
+        long sizeBytes(O response, @Nullable ResponseBuffer rows);
 
         /** Ends the call with a status. Call at most once. */
         void end(Status status);
@@ -260,7 +260,7 @@ public abstract class Exchange<I extends MessageLite, O extends MessageLite> {
     /** Called when a response can be sent again. */
     protected void ready() {}
 
-    protected final @Nullable AnswerBuffer newBuffer() {
+    protected final @Nullable ResponseBuffer newBuffer() {
         return transport.newBuffer();
     }
 
@@ -268,7 +268,7 @@ public abstract class Exchange<I extends MessageLite, O extends MessageLite> {
         send(response, null);
     }
 
-    protected final void send(O response, @Nullable AnswerBuffer rows) {
+    protected final void send(O response, @Nullable ResponseBuffer rows) {
         if (!ended) {
             metrics.sent(transport.send(response, rows));
         }

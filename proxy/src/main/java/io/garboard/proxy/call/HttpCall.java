@@ -37,7 +37,7 @@ public abstract class HttpCall<I extends Message, O extends MessageLite>
     public interface BodyReader {
 
         /** Appends a chunk of the body, and takes ownership of it. */
-        void add(ByteBuf piece);
+        void add(ByteBuf chunk);
 
         /** Returns the bytes of memory held for body data that has not been consumed yet. */
         int keptBytes();
@@ -70,7 +70,7 @@ public abstract class HttpCall<I extends Message, O extends MessageLite>
 
     private long receivedBytes;
 
-    private boolean pieceRequested;
+    private boolean chunkRequested;
     private boolean delivering;
     private boolean bodyComplete;
     private boolean halfClosed;
@@ -161,22 +161,22 @@ public abstract class HttpCall<I extends Message, O extends MessageLite>
      * does not precede the end of the request.
      */
     @Override
-    public final void piece(ByteBuf piece, boolean last) {
-        pieceRequested = false;
-        add(piece);
+    public final void chunk(ByteBuf chunk, boolean last) {
+        chunkRequested = false;
+        add(chunk);
         if (!last) {
             deliver();
         }
     }
 
-    private void add(ByteBuf piece) {
+    private void add(ByteBuf chunk) {
         if (closed || halfClosed) {
-            piece.release();
+            chunk.release();
             return;
         }
         try {
-            receivedBytes += piece.readableBytes();
-            reader.add(piece);
+            receivedBytes += chunk.readableBytes();
+            reader.add(chunk);
             if (readsOneMessage && upload == null && reader.awaitedBytes() > Uploads.SMALL_BYTES) {
                 upload = new Upload(reader.awaitedBytes());
                 if (!exchange.slot.awaitUpload(upload.sizeBytes, upload)) {
@@ -241,33 +241,33 @@ public abstract class HttpCall<I extends Message, O extends MessageLite>
                     && !closed
                     && !halfClosed
                     && (upload == null || upload.admitted)
-                    && (takeNext() || readOn())) {
+                    && (takeNext() || requestChunk())) {
                 // The buffered data may hold further messages.
             }
         } catch (Throwable e) {
             exchange.failed(e);
         } finally {
             delivering = false;
-            countHeld();
+            updateHeldBytes();
         }
     }
 
     /** Requests more of the body, and returns whether a chunk or the body's end arrived synchronously. */
-    private boolean readOn() {
+    private boolean requestChunk() {
         if (bodyComplete) {
             endOfBody();
             return true;
         }
-        if (readsOneMessage || pieceRequested) {
+        if (readsOneMessage || chunkRequested) {
             return false;
         }
-        pieceRequested = true;
-        stream.readOn();
-        return !pieceRequested || bodyComplete;
+        chunkRequested = true;
+        stream.requestChunk();
+        return !chunkRequested || bodyComplete;
     }
 
     /** Charges the reader's buffered bytes to the connection, and ends the call if they exceed its limit. */
-    private void countHeld() {
+    private void updateHeldBytes() {
         if (closed) {
             reader.close();
         }
@@ -335,7 +335,7 @@ public abstract class HttpCall<I extends Message, O extends MessageLite>
             stream.stopReading();
         }
         if (!delivering) {
-            countHeld();
+            updateHeldBytes();
         }
     }
 }

@@ -18,7 +18,7 @@ public interface HttpStream {
          *
          * @param last whether {@link #bodyEnded} follows at once
          */
-        void piece(ByteBuf piece, boolean last);
+        void chunk(ByteBuf chunk, boolean last);
 
         void bodyEnded();
 
@@ -39,12 +39,12 @@ public interface HttpStream {
     /**
      * Starts reading the request body. Call once.
      *
-     * @param whole true to deliver every chunk as it arrives, false to deliver one per {@link #readOn}
+     * @param whole true to deliver every chunk as it arrives, false to deliver one per {@link #requestChunk}
      */
     void read(boolean whole);
 
     /** Requests the next chunk of the body, which may be delivered before this method returns. */
-    void readOn();
+    void requestChunk();
 
     /** Sets the request's flow-control window. With 0, the client gets no further credit. Only for gRPC. */
     default void window(int bytes) {

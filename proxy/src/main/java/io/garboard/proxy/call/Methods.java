@@ -117,7 +117,7 @@ public final class Methods {
     }
 
     /** Makes the service's unbound methods respond with UNIMPLEMENTED. Their calls still appear in the metrics. */
-    public Methods rest(ServiceDescriptor service) {
+    public Methods bindUnimplemented(ServiceDescriptor service) {
         services.add(service.getName());
         for (MethodDescriptor<?, ?> method : service.getMethods()) {
             if (!byName.containsKey(method.getFullMethodName())) {

@@ -14,12 +14,12 @@ import org.jspecify.annotations.Nullable;
 public abstract class PolledExchange<I extends MessageLite, O extends MessageLite> extends StreamExchange<I, O> {
 
     /** After this many writes, the stream yields to the other streams on the event loop. */
-    private static final int MAX_PIECES_A_ROUND = 8;
+    private static final int MAX_WRITES_PER_ROUND = 8;
 
-    /** The maximum number of responses in one write. A write also ends once it reaches {@link #PIECE_BYTES}. */
+    /** The maximum number of responses in one write. A write also ends once it reaches {@link #WRITE_BYTES}. */
     private static final int MAX_MESSAGES = 256;
 
-    private static final int PIECE_BYTES = 64 << 10;
+    private static final int WRITE_BYTES = 64 << 10;
 
     private final AtomicBoolean pumpScheduled = new AtomicBoolean();
     private boolean pumping;
@@ -73,7 +73,7 @@ public abstract class PolledExchange<I extends MessageLite, O extends MessageLit
             if (!isReady()) {
                 return;
             }
-            if (sent == MAX_PIECES_A_ROUND) {
+            if (sent == MAX_WRITES_PER_ROUND) {
                 schedulePump();
                 return;
             }
@@ -81,15 +81,15 @@ public abstract class PolledExchange<I extends MessageLite, O extends MessageLit
             if (response == null) {
                 return;
             }
-            sendWith(response);
+            sendBatch(response);
         }
     }
 
     /** Sends {@code first}, together with as many further available responses as fit into one write. */
-    private void sendWith(O first) {
+    private void sendBatch(O first) {
         long startNanos = System.nanoTime();
         long bytes = first.getSerializedSize();
-        O next = bytes < PIECE_BYTES ? poll() : null;
+        O next = bytes < WRITE_BYTES ? poll() : null;
         if (next == null) {
             send(first);
             sent(first, System.nanoTime() - startNanos);
@@ -100,7 +100,7 @@ public abstract class PolledExchange<I extends MessageLite, O extends MessageLit
         while (next != null) {
             responses.add(next);
             bytes += next.getSerializedSize();
-            next = bytes < PIECE_BYTES && responses.size() < MAX_MESSAGES ? poll() : null;
+            next = bytes < WRITE_BYTES && responses.size() < MAX_MESSAGES ? poll() : null;
         }
         send(responses);
         long eachNanos = (System.nanoTime() - startNanos) / responses.size();

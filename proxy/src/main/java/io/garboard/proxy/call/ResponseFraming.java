@@ -3,7 +3,7 @@ package io.garboard.proxy.call;
 import com.linecorp.armeria.common.HttpData;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.ResponseHeaders;
-import io.garboard.proxy.transport.PiecewiseResponse;
+import io.garboard.proxy.transport.ChunkedResponse;
 import io.grpc.Status;
 
 /** Supplies the headers and the ending of a response that Armeria sends. */
@@ -19,5 +19,5 @@ public interface ResponseFraming {
     HttpResponse failure(Status status);
 
     /** Ends a streamed response with the status, whether or not it has sent messages. */
-    void end(PiecewiseResponse response, Status status);
+    void end(ChunkedResponse response, Status status);
 }

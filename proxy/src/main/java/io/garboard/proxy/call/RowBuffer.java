@@ -1,13 +1,13 @@
 package io.garboard.proxy.call;
 
 import com.google.protobuf.ByteString;
-import io.garboard.core.row.AnswerBuffer;
+import io.garboard.core.row.ResponseBuffer;
 
 /**
  * Accepts any number of rows in bounded memory: it keeps the first rows, at least one, and only measures the rest. The
  * total size suffices to start a message. The dropped rows are read again once the kept ones are sent.
  */
-public interface RowBuffer extends AnswerBuffer {
+public interface RowBuffer extends ResponseBuffer {
 
     /** Makes the buffer keep rows until they reach this size, regardless of free memory. Call before the first row. */
     void keepUpTo(int bytes);

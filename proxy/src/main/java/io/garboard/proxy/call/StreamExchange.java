@@ -103,7 +103,7 @@ public abstract class StreamExchange<I extends MessageLite, O extends MessageLit
     }
 
     /** Ends this stream for a shutdown, unless it is finite. Thread-safe. */
-    final void memberStops() {
+    final void endForShutdown() {
         if (!isFinite()) {
             end(EtcdError.STOPPED);
             var unused =

@@ -2,7 +2,7 @@ package io.garboard.proxy.call;
 
 import com.google.protobuf.MessageLite;
 import io.garboard.core.error.EtcdError;
-import io.garboard.core.row.AnswerBuffer;
+import io.garboard.core.row.ResponseBuffer;
 import io.garboard.core.service.ResponseCallback;
 import io.garboard.proxy.transport.ClientConnection;
 import io.grpc.Status;
@@ -20,7 +20,7 @@ public final class UnaryExchange<I extends MessageLite, O extends MessageLite> e
     private final UnaryHandler<I, O> handler;
     private final String method;
     private final Predicate<I> servedByLearner;
-    private @Nullable AnswerBuffer rows;
+    private @Nullable ResponseBuffer rows;
     /** Whether {@link ActiveCalls} counts this call as in flight. */
     private boolean counted;
 
@@ -74,7 +74,7 @@ public final class UnaryExchange<I extends MessageLite, O extends MessageLite> e
     }
 
     @Override
-    public @Nullable AnswerBuffer buffer() {
+    public @Nullable ResponseBuffer buffer() {
         rows = newBuffer();
         return rows;
     }
@@ -259,7 +259,7 @@ public final class UnaryExchange<I extends MessageLite, O extends MessageLite> e
 
     private void respond(Status status, @Nullable O response) {
         memberResponded();
-        AnswerBuffer buffered = rows;
+        ResponseBuffer buffered = rows;
         rows = null;
         if (response != null && isOpen()) {
             send(response, buffered);

@@ -1,6 +1,6 @@
 package io.garboard.proxy.call;
 
-import io.garboard.core.row.AnswerBuffer;
+import io.garboard.core.row.ResponseBuffer;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.ResponseCallback;
 import io.grpc.Status;
@@ -19,7 +19,7 @@ public interface UnaryHandler<I, O> {
 
         /** Returns a buffer for this response's rows, or null if the rows must be in the message itself. */
         @Nullable
-        AnswerBuffer buffer();
+        ResponseBuffer buffer();
 
         /** Succeeds although {@link #buffer} has dropped rows. They are read from {@code rest} as sending proceeds. */
         void succeed(O tail, DroppedRows rest);

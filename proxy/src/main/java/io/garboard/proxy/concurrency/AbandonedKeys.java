@@ -115,7 +115,7 @@ final class AbandonedKeys {
         /** Retries a transient error. The deletion keeps its slot meanwhile, so a busy member gets fewer requests. */
         @Override
         public void fail(EtcdError error) {
-            if (ConcurrencyErrors.mayPass(error)) {
+            if (ConcurrencyErrors.isRetryable(error)) {
                 afterPause.execute(this);
             } else {
                 ended();

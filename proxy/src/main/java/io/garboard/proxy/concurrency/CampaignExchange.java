@@ -19,7 +19,7 @@ final class CampaignExchange extends OwnershipExchange<CampaignRequest, Campaign
     }
 
     @Override
-    protected CampaignResponse owned(Claim claim, ResponseHeader now) {
+    protected CampaignResponse ownerResponse(Claim claim, ResponseHeader now) {
         return CampaignResponse.newBuilder()
                 .setHeader(claim.joined())
                 .setLeader(LeaderKey.newBuilder()
@@ -32,7 +32,7 @@ final class CampaignExchange extends OwnershipExchange<CampaignRequest, Campaign
 
     /** Fails a candidate whose key is gone. etcd does not check this, and reports the candidate as leader. */
     @Override
-    protected Status lost() {
+    protected Status keyLostStatus() {
         return ConcurrencyErrors.NOT_LEADER;
     }
 }

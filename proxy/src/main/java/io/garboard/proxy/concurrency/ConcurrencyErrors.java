@@ -28,7 +28,7 @@ final class ConcurrencyErrors {
     }
 
     /** Returns whether a retry may succeed, for example after a leader change or an overload. */
-    static boolean mayPass(EtcdError error) {
+    static boolean isRetryable(EtcdError error) {
         return switch (error.code()) {
             case UNAVAILABLE, DEADLINE_EXCEEDED, RESOURCE_EXHAUSTED, UNKNOWN -> error != EtcdError.STOPPED;
             default -> false;

@@ -29,7 +29,7 @@ record Contenders(ByteString name) {
 
     private static final ByteString SLASH = ByteString.copyFromUtf8("/");
     /** The byte after '/', which ends the prefix range. */
-    private static final ByteString BEHIND_SLASH = ByteString.copyFromUtf8("0");
+    private static final ByteString AFTER_SLASH = ByteString.copyFromUtf8("0");
 
     /** Returns the inclusive start of the contenders' key range. */
     ByteString from() {
@@ -38,7 +38,7 @@ record Contenders(ByteString name) {
 
     /** Returns the exclusive end of the contenders' key range. */
     ByteString to() {
-        return name.concat(BEHIND_SLASH);
+        return name.concat(AFTER_SLASH);
     }
 
     /** Returns the key of the contender with this lease. The id is formatted as a signed number, as in Go. */

@@ -18,12 +18,12 @@ final class LockExchange extends OwnershipExchange<LockRequest, LockResponse> {
     }
 
     @Override
-    protected LockResponse owned(Claim claim, ResponseHeader now) {
+    protected LockResponse ownerResponse(Claim claim, ResponseHeader now) {
         return LockResponse.newBuilder().setHeader(now).setKey(claim.key()).build();
     }
 
     @Override
-    protected Status lost() {
+    protected Status keyLostStatus() {
         return ConcurrencyErrors.SESSION_EXPIRED;
     }
 }

@@ -33,7 +33,7 @@ final class ObserveExchange extends PolledExchange<LeaderRequest, LeaderResponse
 
     private boolean hasLeader;
     /** The responses to send. Bounded by the events of one watch response. */
-    private final Queue<LeaderResponse> found = new ArrayDeque<>();
+    private final Queue<LeaderResponse> pending = new ArrayDeque<>();
 
     ObserveExchange(Opening<LeaderResponse> opening, Services services) {
         super(opening);
@@ -44,28 +44,28 @@ final class ObserveExchange extends PolledExchange<LeaderRequest, LeaderResponse
     protected void received(LeaderRequest request) {
         contenders = new Contenders(request.getName());
         if (keep(2L * request.getName().size())) {
-            look();
+            readLeader();
         }
     }
 
-    private void look() {
-        ask(services.kv()::range, contenders.owner(), this::looked, this::failed);
+    private void readLeader() {
+        ask(services.kv()::range, contenders.owner(), this::onLeaderRead, this::failed);
     }
 
-    private void lookLater() {
+    private void readLeaderLater() {
         stopWatching();
-        later(ConcurrencyErrors.RETRY_MILLIS, this::look);
+        later(ConcurrencyErrors.RETRY_MILLIS, this::readLeader);
     }
 
     private void failed(EtcdError error) {
-        if (ConcurrencyErrors.mayPass(error)) {
-            lookLater();
+        if (ConcurrencyErrors.isRetryable(error)) {
+            readLeaderLater();
         } else {
             end(ConcurrencyErrors.status(error));
         }
     }
 
-    private void looked(RangeResponse response) {
+    private void onLeaderRead(RangeResponse response) {
         if (!isOpen()) {
             return;
         }
@@ -80,13 +80,13 @@ final class ObserveExchange extends PolledExchange<LeaderRequest, LeaderResponse
 
     private void follow(ResponseHeader header, KeyValue leader) {
         hasLeader = true;
-        tell(header, leader);
+        queueResponse(header, leader);
         watch(leader.getKey(), ByteString.EMPTY, header.getRevision() + 1);
         schedulePump();
     }
 
-    private void tell(ResponseHeader header, KeyValue leader) {
-        found.add(LeaderResponse.newBuilder().setHeader(header).setKv(leader).build());
+    private void queueResponse(ResponseHeader header, KeyValue leader) {
+        pending.add(LeaderResponse.newBuilder().setHeader(header).setKv(leader).build());
     }
 
     private void watch(ByteString from, ByteString to, long fromRevision) {
@@ -109,22 +109,22 @@ final class ObserveExchange extends PolledExchange<LeaderRequest, LeaderResponse
 
     @Override
     protected @Nullable LeaderResponse poll() {
-        while (found.isEmpty() && watch != null) {
+        while (pending.isEmpty() && watch != null) {
             WatchResponse next = watch.poll();
             if (next != null) {
                 take(next);
             } else if (watch.ended() != null) {
-                lookLater();
+                readLeaderLater();
             } else {
                 return null;
             }
         }
-        return found.poll();
+        return pending.poll();
     }
 
     private void take(WatchResponse response) {
         if (response.getCanceled()) {
-            lookLater();
+            readLeaderLater();
             return;
         }
         for (ByteString encoded : response.getEventsList()) {
@@ -132,11 +132,11 @@ final class ObserveExchange extends PolledExchange<LeaderRequest, LeaderResponse
             boolean deleted = event.getType() == Event.EventType.DELETE;
             if (hasLeader && deleted) {
                 stopWatching();
-                look();
+                readLeader();
                 return;
             }
             if (hasLeader) {
-                tell(response.getHeader(), event.getKv());
+                queueResponse(response.getHeader(), event.getKv());
             } else if (!deleted) {
                 // The first key created is the leader. Use its revision, since the header's may be later.
                 long revision = event.getKv().getModRevision();

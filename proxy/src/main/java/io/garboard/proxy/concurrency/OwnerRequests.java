@@ -45,7 +45,7 @@ final class OwnerRequests {
         kv.deleteRange(
                 context,
                 delete,
-                new Answer<DeleteRangeResponse>(
+                new KvCallback<DeleteRangeResponse>(
                         reply,
                         response -> reply.succeed(UnlockResponse.newBuilder()
                                 .setHeader(response.getHeader())
@@ -53,7 +53,7 @@ final class OwnerRequests {
     }
 
     void leader(RequestContext context, LeaderRequest request, Reply<LeaderResponse> reply) {
-        kv.range(context, new Contenders(request.getName()).owner(), new Answer<RangeResponse>(reply, response -> {
+        kv.range(context, new Contenders(request.getName()).owner(), new KvCallback<RangeResponse>(reply, response -> {
             List<KeyValue> owner = Contenders.rows(response);
             if (owner.isEmpty()) {
                 reply.fail(ConcurrencyErrors.NO_LEADER);
@@ -80,7 +80,7 @@ final class OwnerRequests {
         kv.txn(
                 context,
                 ifLeads(leader).addSuccess(Txns.put(put.build())).build(),
-                new Answer<TxnResponse>(reply, response -> {
+                new KvCallback<TxnResponse>(reply, response -> {
                     if (response.getSucceeded()) {
                         reply.succeed(ProclaimResponse.newBuilder()
                                 .setHeader(response.getHeader())
@@ -101,7 +101,7 @@ final class OwnerRequests {
         kv.txn(
                 context,
                 ifLeads(leader).addSuccess(Txns.delete(leader.getKey())).build(),
-                new Answer<TxnResponse>(
+                new KvCallback<TxnResponse>(
                         reply,
                         response -> reply.succeed(ResignResponse.newBuilder()
                                 .setHeader(response.getHeader())
@@ -114,11 +114,11 @@ final class OwnerRequests {
     }
 
     /** Receives the result of the KV request behind a lock or election call, and fails that call on an error. */
-    private record Answer<T>(Reply<?> reply, Consumer<T> response) implements ResponseCallback<T> {
+    private record KvCallback<T>(Reply<?> reply, Consumer<T> response) implements ResponseCallback<T> {
 
         @Override
-        public void succeed(T answer) {
-            response.accept(answer);
+        public void succeed(T result) {
+            response.accept(result);
         }
 
         @Override

@@ -47,10 +47,10 @@ abstract class OwnershipExchange<I extends MessageLite, O extends MessageLite> e
     }
 
     /** Returns the response for a caller that is the owner at the revision in {@code now}. */
-    protected abstract O owned(Claim claim, ResponseHeader now);
+    protected abstract O ownerResponse(Claim claim, ResponseHeader now);
 
     /** Returns the error for a caller whose key vanished while it waited, for example with an expired lease. */
-    protected abstract Status lost();
+    protected abstract Status keyLostStatus();
 
     /**
      * Puts the caller's key, and starts waiting for ownership. Call once.
@@ -85,34 +85,34 @@ abstract class OwnershipExchange<I extends MessageLite, O extends MessageLite> e
         } else if (response.getResponses(2).getResponseRange().getCount() == 1) {
             succeed(claim, response.getHeader());
         } else {
-            look(claim);
+            findPredecessor(claim);
         }
     }
 
     /** Reads the caller's key and its predecessor in the queue. */
-    private void look(Claim claim) {
+    private void findPredecessor(Claim claim) {
         RangeRequest request = claim.contenders().lastTwo(claim.createRevision());
-        ask(services.kv()::range, request, (RangeResponse response) -> looked(claim, response), error -> {
-            if (ConcurrencyErrors.mayPass(error)) {
-                lookLater(claim);
+        ask(services.kv()::range, request, (RangeResponse response) -> onPredecessorRead(claim, response), error -> {
+            if (ConcurrencyErrors.isRetryable(error)) {
+                findPredecessorLater(claim);
             } else {
                 fail(error);
             }
         });
     }
 
-    private void lookLater(Claim claim) {
-        later(ConcurrencyErrors.RETRY_MILLIS, () -> look(claim));
+    private void findPredecessorLater(Claim claim) {
+        later(ConcurrencyErrors.RETRY_MILLIS, () -> findPredecessor(claim));
     }
 
-    private void looked(Claim claim, RangeResponse response) {
+    private void onPredecessorRead(Claim claim, RangeResponse response) {
         if (!isOpen()) {
             return;
         }
         List<KeyValue> last = Contenders.rows(response);
         if (last.isEmpty() || !claim.isOf(last.get(0))) {
             withdrawal = null;
-            end(lost());
+            end(keyLostStatus());
         } else if (last.size() == 1) {
             succeed(claim, response.getHeader());
         } else {
@@ -122,7 +122,7 @@ abstract class OwnershipExchange<I extends MessageLite, O extends MessageLite> e
     }
 
     private void awaitDeletion(Claim claim, ByteString key, long fromRevision) {
-        WatchStream stream = services.watch().open(context(), () -> laterOnEventLoop(() -> watched(claim)));
+        WatchStream stream = services.watch().open(context(), () -> laterOnEventLoop(() -> pollWatch(claim)));
         predecessor = stream;
         stream.create(WatchCreateRequest.newBuilder()
                 .setKey(key)
@@ -131,7 +131,7 @@ abstract class OwnershipExchange<I extends MessageLite, O extends MessageLite> e
                 .build());
     }
 
-    private void watched(Claim claim) {
+    private void pollWatch(Claim claim) {
         WatchStream stream = predecessor;
         if (stream == null) {
             return;
@@ -142,11 +142,11 @@ abstract class OwnershipExchange<I extends MessageLite, O extends MessageLite> e
         }
         if (next != null && !next.getCanceled()) {
             stopWatching();
-            look(claim);
+            findPredecessor(claim);
         } else if (next != null || stream.ended() != null) {
             // The watch was canceled or ended, for example by a compaction or an overload.
             stopWatching();
-            lookLater(claim);
+            findPredecessorLater(claim);
         }
     }
 
@@ -159,7 +159,7 @@ abstract class OwnershipExchange<I extends MessageLite, O extends MessageLite> e
 
     private void succeed(Claim claim, ResponseHeader now) {
         withdrawal = null;
-        send(owned(claim, now));
+        send(ownerResponse(claim, now));
         end(Status.OK);
     }
 

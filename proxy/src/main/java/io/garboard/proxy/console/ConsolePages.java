@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
 public final class ConsolePages {
 
     private static final String PAGES = "io/garboard/console/web";
-    private static final String LIBRARY = "META-INF/resources/webjars/d3-hierarchy/3.1.2/dist";
+    private static final String D3_HIERARCHY = "META-INF/resources/webjars/d3-hierarchy/3.1.2/dist";
 
     private static final Logger LOG = LoggerFactory.getLogger(ConsolePages.class);
     private static final Pattern CHANGES =
@@ -33,7 +33,7 @@ public final class ConsolePages {
 
     /** Serves the requests under {@code /v3/}. */
     public interface Api {
-        HttpResponse answer(ServiceRequestContext ctx, HttpRequest request, AccessRules access);
+        HttpResponse respond(ServiceRequestContext ctx, HttpRequest request, AccessRules access);
     }
 
     private final Api gateway;
@@ -54,8 +54,8 @@ public final class ConsolePages {
     /** Adds the console's routes to a server that serves nothing else. */
     public void install(ServerBuilder server) {
         ClassLoader resources = ConsolePages.class.getClassLoader();
-        server.serviceUnder("/v3/", new AccessControl(this::ask, access));
-        server.serviceUnder("/lib/", page(FileService.of(resources, LIBRARY)));
+        server.serviceUnder("/v3/", new AccessControl(this::serveApi, access));
+        server.serviceUnder("/lib/", page(FileService.of(resources, D3_HIERARCHY)));
         server.serviceUnder("/", page(FileService.of(resources, PAGES)));
         ConsoleToken token = config.consoleToken();
         if (token != null) {
@@ -77,7 +77,7 @@ public final class ConsolePages {
         return config.consoleToken() == null && !(overTls && tls != null && tls.demandsClientCertificate());
     }
 
-    private HttpResponse ask(ServiceRequestContext ctx, HttpRequest request) {
+    private HttpResponse serveApi(ServiceRequestContext ctx, HttpRequest request) {
         HttpRequest own = withoutOwnOrigin(ctx, request);
         if (!own.headers().contains(HttpHeaderNames.ORIGIN)
                 && CHANGES.matcher(ctx.path()).matches()) {
@@ -87,7 +87,7 @@ public final class ConsolePages {
             // This header makes the page warn that the console is unprotected.
             ctx.setAdditionalResponseHeader("garboard-console-open", "true");
         }
-        return gateway.answer(ctx, own, access);
+        return gateway.respond(ctx, own, access);
     }
 
     /** Removes the Origin header of a same-origin request, so that only cross-origin requests have one. */
@@ -102,10 +102,10 @@ public final class ConsolePages {
 
     /** Serves static files with access control, and with headers that forbid foreign content and framing. */
     private HttpService page(HttpService files) {
-        return new AccessControl((ctx, request) -> safe(files.serve(ctx, request)), access);
+        return new AccessControl((ctx, request) -> withSecurityHeaders(files.serve(ctx, request)), access);
     }
 
-    private static HttpResponse safe(HttpResponse response) {
+    private static HttpResponse withSecurityHeaders(HttpResponse response) {
         return response.mapHeaders(headers -> headers.toBuilder()
                 .add(HttpHeaderNames.CONTENT_SECURITY_POLICY, "default-src 'self'; frame-ancestors 'none'")
                 .add(HttpHeaderNames.X_CONTENT_TYPE_OPTIONS, "nosniff")

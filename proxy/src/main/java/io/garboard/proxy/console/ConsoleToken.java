@@ -8,7 +8,7 @@ import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServiceRequestContext;
-import io.garboard.proxy.http.HttpAnswers;
+import io.garboard.proxy.http.HttpResponses;
 import java.security.MessageDigest;
 import java.util.Base64;
 import java.util.Locale;
@@ -34,7 +34,7 @@ public final class ConsoleToken {
         // The comparison's time depends only on the length of its first argument.
         if (!MessageDigest.isEqual(presented(request).getBytes(UTF_8), token)) {
             request.abort();
-            return HttpAnswers.error(
+            return HttpResponses.error(
                             HttpStatus.UNAUTHORIZED,
                             "console token required: send the content of --console-token-file as password or bearer token")
                     .mapHeaders(headers -> headers.toBuilder()

@@ -39,11 +39,8 @@ public final class EncryptionMeters {
                 "walk_revisions_left",
                 "Revisions whose values may still be unencrypted, or encrypted with an old data key.",
                 EncryptionMetrics::revisionsLeft);
-        state(
-                core,
-                "walk_rewritten",
-                "Rows rewritten by the current or last re-encryption.",
-                s -> s.getReencryption().getRewritten());
+        state(core, "walk_rewritten", "Rows rewritten by the current or last re-encryption.", s -> s.getReencryption()
+                .getRewritten());
         state(core, "unreadable_rows", "Rows that the re-encryption could not decrypt.", s -> s.getReencryption()
                 .getUnreadable());
         lookUps(encryption.cache(), "hit", DecryptedValueCache::hits);
@@ -81,8 +78,8 @@ public final class EncryptionMeters {
                 unwrapper,
                 "key_service_seconds_since_answer",
                 "Seconds since the last successful call to the key service.",
-                u -> u.serviceStatus().millisSinceAnswer().isPresent()
-                        ? u.serviceStatus().millisSinceAnswer().getAsLong() / 1e3
+                u -> u.serviceStatus().millisSinceSuccess().isPresent()
+                        ? u.serviceStatus().millisSinceSuccess().getAsLong() / 1e3
                         : Double.NaN);
         gauge(unwrapper, "epochs_in_use", "Data keys that stored values may need.", EncryptionMeters::epochsInUse);
     }

@@ -4,7 +4,7 @@ import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import com.google.protobuf.MessageLite;
-import io.garboard.core.row.AnswerBuffer;
+import io.garboard.core.row.ResponseBuffer;
 import io.garboard.proxy.call.GrpcErrors;
 import io.garboard.proxy.call.HttpCall;
 import io.garboard.proxy.call.Methods.Method;
@@ -21,17 +21,17 @@ import org.jspecify.annotations.Nullable;
 final class GrpcCall<I extends Message, O extends MessageLite> extends HttpCall<I, O> {
 
     private final MessageReader reader;
-    private final PiecePool pieces;
+    private final DirectBufferPool bufferPool;
     /** A server-streaming call's request. As in grpc-go, it is held until the body ends, to rule out a second one. */
     private @Nullable I only;
 
     private int onlyBytes;
 
     /** As in etcd, a unary call ignores everything after its first message. */
-    GrpcCall(Method<I, O> method, Start start, MessageReader reader, PiecePool pieces) {
+    GrpcCall(Method<I, O> method, Start start, MessageReader reader, DirectBufferPool bufferPool) {
         super(method, start, reader, method.isUnary());
         this.reader = reader;
-        this.pieces = pieces;
+        this.bufferPool = bufferPool;
     }
 
     @Override
@@ -94,13 +94,13 @@ final class GrpcCall<I extends Message, O extends MessageLite> extends HttpCall<
     }
 
     @Override
-    public AnswerBuffer newBuffer() {
-        return new AnswerPieces(start.allocator(), pieces);
+    public ResponseBuffer newBuffer() {
+        return new DirectRowBuffer(start.allocator(), bufferPool);
     }
 
     @Override
-    public int send(O message, @Nullable AnswerBuffer rows) {
-        ByteBuf frame = rows instanceof AnswerPieces read && read.keptRows() > 0
+    public int send(O message, @Nullable ResponseBuffer rows) {
+        ByteBuf frame = rows instanceof DirectRowBuffer read && read.keptRows() > 0
                 ? read.finish(message)
                 : GrpcResponse.frame(message, start.allocator());
         int sizeBytes = frame.readableBytes() - MessageReader.HEADER_BYTES;
@@ -110,7 +110,7 @@ final class GrpcCall<I extends Message, O extends MessageLite> extends HttpCall<
 
     @Override
     public void sendPart(RowBuffer rows, int messageBytes, @Nullable O tail) {
-        start.stream().sendPart(((AnswerPieces) rows).part(messageBytes, tail));
+        start.stream().sendPart(((DirectRowBuffer) rows).part(messageBytes, tail));
     }
 
     @Override
@@ -124,7 +124,7 @@ final class GrpcCall<I extends Message, O extends MessageLite> extends HttpCall<
     }
 
     @Override
-    public long sizeBytes(O message, @Nullable AnswerBuffer rows) {
-        return message.getSerializedSize() + (rows instanceof AnswerPieces read ? read.keptBytes() : 0);
+    public long sizeBytes(O message, @Nullable ResponseBuffer rows) {
+        return message.getSerializedSize() + (rows instanceof DirectRowBuffer read ? read.keptBytes() : 0);
     }
 }

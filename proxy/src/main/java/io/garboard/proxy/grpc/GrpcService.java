@@ -63,7 +63,7 @@ public final class GrpcService implements FrameService {
     private final Map<String, Method<?, ?>> byPath = new HashMap<>();
     private final int maxMessageBytes;
     private final Callers callers;
-    private final PiecePool pieces = new PiecePool();
+    private final DirectBufferPool bufferPool = new DirectBufferPool();
 
     public GrpcService(Methods methods, int maxMessageBytes, Callers callers) {
         this.methods = methods;
@@ -153,7 +153,7 @@ public final class GrpcService implements FrameService {
         HttpCall.Start start = new HttpCall.Start(
                 stream, timeoutNanos, connection, caller, ctx.channel().eventLoop(), ctx.alloc());
         MessageReader reader = new MessageReader(ctx.alloc(), maxMessageBytes, decompressor);
-        new GrpcCall<>(method, start, reader, pieces).begin();
+        new GrpcCall<>(method, start, reader, bufferPool).begin();
     }
 
     private static @Nullable String text(Http2Headers headers, AsciiString name) {

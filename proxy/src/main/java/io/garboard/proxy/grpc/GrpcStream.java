@@ -34,13 +34,13 @@ final class GrpcStream implements HttpStream {
     private @Nullable ByteBuf unread;
 
     private boolean whole;
-    private boolean pieceWanted;
+    private boolean chunkWanted;
     private boolean dropping;
     private boolean bodyEnded;
     private boolean begun;
     private boolean ended;
     /** The number of message writes that have not completed yet. */
-    private int leaving;
+    private int pendingWrites;
 
     GrpcStream(
             Http2ConnectionHandler http2,
@@ -64,7 +64,7 @@ final class GrpcStream implements HttpStream {
             bodyEnded = last;
             return bytes;
         }
-        if (!whole && !pieceWanted && bytes > 0) {
+        if (!whole && !chunkWanted && bytes > 0) {
             if (unread == null) {
                 unread = ctx.alloc().buffer(bytes);
             }
@@ -73,7 +73,7 @@ final class GrpcStream implements HttpStream {
             return 0;
         }
         if (bytes > 0) {
-            pieceWanted = false;
+            chunkWanted = false;
             bodyEnded = last;
             deliver(listener, data.retainedSlice());
         } else if (last) {
@@ -82,9 +82,9 @@ final class GrpcStream implements HttpStream {
         return bytes;
     }
 
-    private void deliver(Listener to, ByteBuf piece) {
+    private void deliver(Listener to, ByteBuf chunk) {
         boolean last = bodyEnded;
-        to.piece(piece, last);
+        to.chunk(chunk, last);
         if (last) {
             to.bodyEnded();
         }
@@ -124,18 +124,18 @@ final class GrpcStream implements HttpStream {
     }
 
     @Override
-    public void readOn() {
+    public void requestChunk() {
         ByteBuf next = unread;
         if (next == null || listener == null) {
-            pieceWanted = true;
+            chunkWanted = true;
             return;
         }
         unread = null;
-        giveBack(next.readableBytes());
+        returnToWindow(next.readableBytes());
         deliver(listener, next);
     }
 
-    private void giveBack(int bytes) {
+    private void returnToWindow(int bytes) {
         try {
             if (http2.connection().local().flowController().consumeBytes(stream, bytes)) {
                 http2.flush(ctx);
@@ -171,7 +171,7 @@ final class GrpcStream implements HttpStream {
         if (dropped != null) {
             // Netty has already returned a closed stream's unconsumed bytes to the connection's window.
             if (stream.state() != Http2Stream.State.CLOSED) {
-                giveBack(dropped.readableBytes());
+                returnToWindow(dropped.readableBytes());
             }
             dropped.release();
         }
@@ -181,7 +181,7 @@ final class GrpcStream implements HttpStream {
 
     @Override
     public boolean isReady() {
-        return message == null && leaving == 0;
+        return message == null && pendingWrites == 0;
     }
 
     @Override
@@ -205,9 +205,9 @@ final class GrpcStream implements HttpStream {
             return;
         }
         begin();
-        leaving++;
+        pendingWrites++;
         write(messages).addListener(written -> {
-            leaving--;
+            pendingWrites--;
             if (written.isSuccess() && listener != null) {
                 listener.sent();
             }

@@ -45,15 +45,15 @@ final class MessageReader implements HttpCall.BodyReader {
     }
 
     @Override
-    public void add(ByteBuf piece) {
+    public void add(ByteBuf chunk) {
         if (problem != null) {
-            piece.release();
+            chunk.release();
             return;
         }
         if (bytes == null) {
-            bytes = piece;
+            bytes = chunk;
         } else {
-            append(bytes, piece);
+            append(bytes, chunk);
         }
         checkLength();
     }
@@ -194,7 +194,7 @@ final class MessageReader implements HttpCall.BodyReader {
     private record Inflated(
             @Nullable ByteBuf message, @Nullable Status problem) {
 
-        private static final int PIECE_BYTES = 8192;
+        private static final int CHUNK_BYTES = 8192;
 
         /** Decompresses a message, and gives up once the output exceeds {@code maxMessageBytes}. */
         static Inflated of(
@@ -205,7 +205,7 @@ final class MessageReader implements HttpCall.BodyReader {
             } catch (IOException e) {
                 return refused(GrpcErrors.undecompressable("failed to decompress the message", text(e)));
             }
-            ByteBuf message = allocator.buffer(PIECE_BYTES);
+            ByteBuf message = allocator.buffer(CHUNK_BYTES);
             Status problem = GrpcErrors.decompressedTooLarge(maxMessageBytes);
             try (in) {
                 if (fits(in, message, maxMessageBytes)) {
@@ -215,7 +215,8 @@ final class MessageReader implements HttpCall.BodyReader {
                 problem = GrpcErrors.undecompressable("failed to read decompressed data", text(e));
             } catch (StackOverflowError e) {
                 // GZIPInputStream recurses once for each concatenated gzip member.
-                problem = GrpcErrors.undecompressable("failed to read decompressed data", "too many concatenated gzip members");
+                problem = GrpcErrors.undecompressable(
+                        "failed to read decompressed data", "too many concatenated gzip members");
             } finally {
                 message.release();
             }
@@ -223,7 +224,7 @@ final class MessageReader implements HttpCall.BodyReader {
         }
 
         private static boolean fits(InputStream in, ByteBuf message, int maxMessageBytes) throws IOException {
-            while (message.writeBytes(in, PIECE_BYTES) >= 0) {
+            while (message.writeBytes(in, CHUNK_BYTES) >= 0) {
                 if (message.readableBytes() > maxMessageBytes) {
                     return false;
                 }

@@ -33,7 +33,7 @@ public final class AccessControl extends SimpleDecoratingHttpService {
     public HttpResponse serve(ServiceRequestContext ctx, HttpRequest req) throws Exception {
         String host = hostOf(req.authority());
         if (!ctx.sessionProtocol().isTls() && !rules.allowsHost(host)) {
-            return HttpAnswers.error(
+            return HttpResponses.error(
                     HttpStatus.MISDIRECTED_REQUEST,
                     "the Host header \"" + host + "\" is not among --host-whitelist, which guards plain-text HTTP"
                             + " against DNS rebinding (CVE-2018-5702)");

@@ -39,7 +39,7 @@ final class ChecksService implements HttpService {
     @Override
     public HttpResponse serve(ServiceRequestContext ctx, HttpRequest req) {
         if (req.method() != HttpMethod.GET) {
-            return HttpAnswers.methodNotAllowed(HttpMethod.GET);
+            return HttpResponses.methodNotAllowed(HttpMethod.GET);
         }
         QueryParams query = ctx.queryParams();
         boolean verbose = query.contains("verbose");
@@ -55,7 +55,7 @@ final class ChecksService implements HttpService {
             running.values().forEach(check -> check.cancel(false));
             return null;
         });
-        return HttpAnswers.later(ctx, all, done -> answer(running, verbose, query.contains("strict")));
+        return HttpResponses.later(ctx, all, done -> toResponse(running, verbose, query.contains("strict")));
     }
 
     private record Outcome(String name, String failure, boolean advisory) {
@@ -71,7 +71,7 @@ final class ChecksService implements HttpService {
         }
     }
 
-    private HttpResponse answer(Map<HealthCheck, CompletableFuture<String>> done, boolean verbose, boolean strict) {
+    private HttpResponse toResponse(Map<HealthCheck, CompletableFuture<String>> done, boolean verbose, boolean strict) {
         StringBuilder lines = new StringBuilder();
         boolean passed = true;
         for (Map.Entry<HealthCheck, CompletableFuture<String>> entry : done.entrySet()) {
@@ -86,9 +86,9 @@ final class ChecksService implements HttpService {
             passed &= outcome.passed();
         }
         if (passed) {
-            return HttpAnswers.text(HttpStatus.OK, (verbose ? lines.toString() : "") + "ok\n");
+            return HttpResponses.text(HttpStatus.OK, (verbose ? lines.toString() : "") + "ok\n");
         }
         LOG.warn("health check failed: /{}: {}", type, lines.toString().strip());
-        return HttpAnswers.error(HttpStatus.SERVICE_UNAVAILABLE, lines.toString());
+        return HttpResponses.error(HttpStatus.SERVICE_UNAVAILABLE, lines.toString());
     }
 }

@@ -50,11 +50,11 @@ final class DebugVars implements HttpService {
     @Override
     public HttpResponse serve(ServiceRequestContext ctx, HttpRequest request) {
         return request.method() == HttpMethod.GET
-                ? HttpAnswers.later(ctx, raft(), this::answer)
-                : HttpAnswers.methodNotAllowed(HttpMethod.GET);
+                ? HttpResponses.later(ctx, raft(), this::toResponse)
+                : HttpResponses.methodNotAllowed(HttpMethod.GET);
     }
 
-    private HttpResponse answer(Map<String, Object> raft) {
+    private HttpResponse toResponse(Map<String, Object> raft) {
         Map<String, Object> vars = new LinkedHashMap<>();
         vars.put("cmdline", commandLine);
         var system = (UnixOperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();

@@ -30,6 +30,6 @@ public final class ErrorPages implements ServerErrorHandler {
             HttpStatus status,
             @Nullable String description,
             @Nullable Throwable cause) {
-        return HttpAnswers.page(status, status.equals(HttpStatus.NOT_FOUND) ? "404 page not found\n" : status + "\n");
+        return HttpResponses.page(status, status.equals(HttpStatus.NOT_FOUND) ? "404 page not found\n" : status + "\n");
     }
 }

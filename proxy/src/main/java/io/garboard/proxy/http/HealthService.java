@@ -38,7 +38,7 @@ final class HealthService implements HttpService {
     @Override
     public HttpResponse serve(ServiceRequestContext ctx, HttpRequest req) {
         if (req.method() != HttpMethod.GET) {
-            return HttpAnswers.methodNotAllowed(HttpMethod.GET);
+            return HttpResponses.methodNotAllowed(HttpMethod.GET);
         }
         QueryParams query = ctx.queryParams();
         boolean serializable = "true".equals(query.get("serializable"));
@@ -47,10 +47,12 @@ final class HealthService implements HttpService {
             reason = "RAFT NO LEADER";
         }
         if (!reason.isEmpty()) {
-            return answer(reason);
+            return toResponse(reason);
         }
-        return HttpAnswers.later(
-                ctx, probe.read(serializable), failure -> answer(failure.isEmpty() ? "" : "RANGE ERROR:" + failure));
+        return HttpResponses.later(
+                ctx,
+                probe.read(serializable),
+                failure -> toResponse(failure.isEmpty() ? "" : "RANGE ERROR:" + failure));
     }
 
     private String alarmReason(List<String> excluded) {
@@ -63,7 +65,7 @@ final class HealthService implements HttpService {
         return "";
     }
 
-    private HttpResponse answer(String reason) {
+    private HttpResponse toResponse(String reason) {
         boolean healthy = reason.isEmpty();
         metrics.health(healthy);
         String json = "{\"health\":\"" + healthy + "\",\"reason\":\""
@@ -72,6 +74,6 @@ final class HealthService implements HttpService {
             return HttpResponse.of(HttpStatus.OK, MediaType.PLAIN_TEXT_UTF_8, json);
         }
         LOG.warn("/health error: {}", reason);
-        return HttpAnswers.error(HttpStatus.SERVICE_UNAVAILABLE, json);
+        return HttpResponses.error(HttpStatus.SERVICE_UNAVAILABLE, json);
     }
 }

@@ -91,7 +91,7 @@ public final class HttpEndpoints {
         Map<String, HttpService> services = new HashMap<>();
         services.put(
                 "/metrics",
-                (ctx, req) -> HttpAnswers.later(
+                (ctx, req) -> HttpResponses.later(
                         ctx, scrape.get(), text -> HttpResponse.of(HttpStatus.OK, PROMETHEUS, HttpData.wrap(text))));
         services.put("/health", new HealthService(member, probe, healthMetrics));
         HealthCheck serializable = new HealthCheck("serializable_read", () -> probe.read(true));
@@ -136,8 +136,8 @@ public final class HttpEndpoints {
 
     private HttpResponse version(HttpMethod method) {
         return method == HttpMethod.GET
-                ? VersionAnswer.of(versions, member.clusterVersion())
-                : HttpAnswers.methodNotAllowed(HttpMethod.GET);
+                ? VersionResponse.of(versions, member.clusterVersion())
+                : HttpResponses.methodNotAllowed(HttpMethod.GET);
     }
 
     private CompletableFuture<String> linearizableRead() {

@@ -19,7 +19,7 @@ final class SharedCall<T> {
     /** The requests that wait for the next call, by sequence number. */
     private Map<Long, CompletableFuture<T>> waiting = new HashMap<>();
 
-    private long questions;
+    private long lastRequestId;
     private boolean busy;
 
     /** @param pause runs a task on another thread, after the minimum interval between two calls */
@@ -30,36 +30,36 @@ final class SharedCall<T> {
 
     /** Returns the result of the next call. A caller that stops waiting must cancel or complete the future. */
     CompletableFuture<T> get() {
-        CompletableFuture<T> answer = new CompletableFuture<>();
-        long question;
+        CompletableFuture<T> result = new CompletableFuture<>();
+        long requestId;
         boolean idle;
         synchronized (this) {
-            question = ++questions;
-            waiting.put(question, answer);
+            requestId = ++lastRequestId;
+            waiting.put(requestId, result);
             idle = !busy;
             busy = true;
         }
-        var unused = answer.whenComplete((value, failure) -> forget(question));
+        var unused = result.whenComplete((value, failure) -> forget(requestId));
         if (idle) {
             next();
         }
-        return answer;
+        return result;
     }
 
-    private synchronized void forget(long question) {
-        waiting.remove(question);
+    private synchronized void forget(long requestId) {
+        waiting.remove(requestId);
     }
 
     private void next() {
-        Collection<CompletableFuture<T>> asking;
+        Collection<CompletableFuture<T>> waiters;
         synchronized (this) {
-            asking = waiting.values();
+            waiters = waiting.values();
             waiting = new HashMap<>();
-            busy = !asking.isEmpty();
+            busy = !waiters.isEmpty();
         }
-        if (!asking.isEmpty()) {
+        if (!waiters.isEmpty()) {
             var unused = begin().whenComplete((value, failure) -> {
-                asking.forEach(answer -> complete(answer, value, failure));
+                waiters.forEach(result -> complete(result, value, failure));
                 pause.execute(this::next);
             });
         }
@@ -73,11 +73,11 @@ final class SharedCall<T> {
         }
     }
 
-    private static <T> void complete(CompletableFuture<T> answer, T value, @Nullable Throwable failure) {
+    private static <T> void complete(CompletableFuture<T> result, T value, @Nullable Throwable failure) {
         if (failure == null) {
-            answer.complete(value);
+            result.complete(value);
         } else {
-            answer.completeExceptionally(failure);
+            result.completeExceptionally(failure);
         }
     }
 }

@@ -91,7 +91,7 @@ final class GatewayPaths {
     /** Full names of methods, by their path below {@code /v3}. */
     static final Map<String, String> METHODS = parse(TABLE);
 
-    static final Map<String, String> OF_CONSOLE = parse(CONSOLE_TABLE);
+    static final Map<String, String> CONSOLE_METHODS = parse(CONSOLE_TABLE);
 
     private GatewayPaths() {}
 

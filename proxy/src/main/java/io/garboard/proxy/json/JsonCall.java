@@ -5,7 +5,7 @@ import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import com.google.protobuf.MessageLite;
-import io.garboard.core.row.AnswerBuffer;
+import io.garboard.core.row.ResponseBuffer;
 import io.garboard.proxy.call.GrpcErrors;
 import io.garboard.proxy.call.HttpCall;
 import io.garboard.proxy.call.Methods.Method;
@@ -103,12 +103,12 @@ final class JsonCall<I extends Message, O extends MessageLite> extends HttpCall<
     }
 
     @Override
-    public AnswerBuffer newBuffer() {
+    public ResponseBuffer newBuffer() {
         return new JsonRows(start.allocator());
     }
 
     @Override
-    public int send(O message, @Nullable AnswerBuffer rows) {
+    public int send(O message, @Nullable ResponseBuffer rows) {
         int sizeBytes = (int) sizeBytes(message, rows);
         if (rows instanceof JsonRows read && !read.isEmpty()) {
             send(read.finish((Message) message, responseType));
@@ -141,7 +141,7 @@ final class JsonCall<I extends Message, O extends MessageLite> extends HttpCall<
 
     /** Returns the size in protobuf encoding, which limits and metrics use even for JSON calls. */
     @Override
-    public long sizeBytes(O message, @Nullable AnswerBuffer rows) {
+    public long sizeBytes(O message, @Nullable ResponseBuffer rows) {
         return message.getSerializedSize() + (rows instanceof JsonRows read ? read.sizeBytes() : 0);
     }
 }

@@ -12,14 +12,14 @@ import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServerBuilder;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import io.garboard.proxy.AccessRules;
+import io.garboard.proxy.call.ArmeriaStream;
 import io.garboard.proxy.call.Callers;
 import io.garboard.proxy.call.GrpcTimeout;
 import io.garboard.proxy.call.HttpCall;
-import io.garboard.proxy.call.LibraryStream;
 import io.garboard.proxy.call.Methods;
 import io.garboard.proxy.call.Methods.Method;
 import io.garboard.proxy.http.AccessControl;
-import io.garboard.proxy.http.HttpAnswers;
+import io.garboard.proxy.http.HttpResponses;
 import io.garboard.proxy.transport.ClientConnection;
 import io.grpc.Status;
 import java.util.Map;
@@ -78,21 +78,21 @@ public final class JsonGateway {
      * browsers connect to the console directly.
      */
     public JsonGateway forConsole() {
-        return new JsonGateway(methods, maxMessageBytes, callers, () -> false, GatewayPaths.OF_CONSOLE);
+        return new JsonGateway(methods, maxMessageBytes, callers, () -> false, GatewayPaths.CONSOLE_METHODS);
     }
 
     /** Installs the gateway under {@code /v3/} and {@code /v3beta/}. */
     public void install(ServerBuilder server, AccessRules access) {
-        HttpService guarded = new AccessControl((ctx, request) -> answer(ctx, request, access), access);
+        HttpService guarded = new AccessControl((ctx, request) -> respond(ctx, request, access), access);
         server.serviceUnder("/v3/", guarded).serviceUnder("/v3beta/", guarded);
     }
 
     /** Serves one request. The mapped path of {@code ctx} must be relative to {@code /v3}. */
-    public HttpResponse answer(ServiceRequestContext ctx, HttpRequest request, AccessRules access) {
+    public HttpResponse respond(ServiceRequestContext ctx, HttpRequest request, AccessRules access) {
         ClientConnection connection = callers.connection(ctx);
         if (!connection.caller().name().isEmpty() && refusesNamedCallers.getAsBoolean()) {
             request.abort();
-            return HttpAnswers.error(
+            return HttpResponses.error(
                     HttpStatus.BAD_REQUEST,
                     "CommonName of client sending a request against gateway will be ignored and not used as expected");
         }
@@ -103,7 +103,7 @@ public final class JsonGateway {
             request.abort();
             return JsonErrors.response(refused == null ? NO_PATH : refused, ctx.alloc());
         }
-        LibraryStream stream = new LibraryStream(
+        ArmeriaStream stream = new ArmeriaStream(
                 request,
                 new JsonResponse(ctx.alloc()),
                 method.isUnary(),
@@ -114,7 +114,7 @@ public final class JsonGateway {
                 timeoutNanos(request.headers().get(TIMEOUT)),
                 connection,
                 // As in etcd, the API gateway ignores the certificate's name: it may be a reverse proxy's.
-                paths.equals(GatewayPaths.OF_CONSOLE) ? connection.caller() : connection.unnamedCaller(),
+                paths.equals(GatewayPaths.CONSOLE_METHODS) ? connection.caller() : connection.unnamedCaller(),
                 ctx.eventLoop().withoutContext(),
                 ctx.alloc());
         call(method, start).begin();
@@ -123,7 +123,7 @@ public final class JsonGateway {
 
     private static @Nullable Status refusal(RequestHeaders headers, boolean pathIsKnown, AccessRules access) {
         String origin = headers.get(HttpHeaderNames.ORIGIN);
-        if (origin != null && !access.letsUseApi(origin)) {
+        if (origin != null && !access.allowsApiOrigin(origin)) {
             return WEB_PAGE;
         }
         if (!pathIsKnown) {

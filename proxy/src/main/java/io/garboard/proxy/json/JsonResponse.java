@@ -6,7 +6,7 @@ import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.common.ResponseHeaders;
 import io.garboard.proxy.call.ResponseFraming;
-import io.garboard.proxy.transport.PiecewiseResponse;
+import io.garboard.proxy.transport.ChunkedResponse;
 import io.grpc.Status;
 import io.netty.buffer.ByteBufAllocator;
 
@@ -42,7 +42,7 @@ record JsonResponse(ByteBufAllocator allocator) implements ResponseFraming {
     }
 
     @Override
-    public void end(PiecewiseResponse response, Status status) {
+    public void end(ChunkedResponse response, Status status) {
         if (status.isOk()) {
             response.begin(EMPTY);
         } else {

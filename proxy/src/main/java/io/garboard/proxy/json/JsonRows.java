@@ -2,7 +2,7 @@ package io.garboard.proxy.json;
 
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Message;
-import io.garboard.core.row.AnswerBuffer;
+import io.garboard.core.row.ResponseBuffer;
 import io.garboard.etcd.mvcc.KeyValue;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * Encodes the rows of a large response as JSON on the thread that reads them, so that they do not accumulate on the
  * heap. Filled by one thread, then handed to another. The last owner must call {@link #finish} or {@link #clear}.
  */
-final class JsonRows implements AnswerBuffer {
+final class JsonRows implements ResponseBuffer {
 
     private static final int ROW_BYTES_MIN = 2048;
 

@@ -25,17 +25,17 @@ final class JsonText {
     }
 
     private static final JsonFactory JSON = new JsonFactory().setRootValueSeparator(null);
-    private static final int PIECE_BYTES_MAX = 1 << 20;
+    private static final int CHUNK_BYTES_MAX = 1 << 20;
 
     private final ByteBufAllocator allocator;
-    private final List<ByteBuf> pieces = new ArrayList<>();
+    private final List<ByteBuf> chunks = new ArrayList<>();
     private final JsonGenerator json;
     private long sizeBytes;
 
     JsonText(ByteBufAllocator allocator) {
         this.allocator = allocator;
         try {
-            this.json = JSON.createGenerator(new Pieces());
+            this.json = JSON.createGenerator(new ChunkOutputStream());
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -57,32 +57,32 @@ final class JsonText {
     /** Returns the complete text. The caller takes ownership of the buffer. */
     ByteBuf finish() {
         add(JsonGenerator::close);
-        if (pieces.size() == 1) {
-            return pieces.remove(0);
+        if (chunks.size() == 1) {
+            return chunks.remove(0);
         }
-        CompositeByteBuf text = allocator.compositeBuffer(pieces.size());
-        pieces.forEach(piece -> text.addComponent(true, piece));
-        pieces.clear();
+        CompositeByteBuf text = allocator.compositeBuffer(chunks.size());
+        chunks.forEach(chunk -> text.addComponent(true, chunk));
+        chunks.clear();
         return text;
     }
 
     void drop() {
-        pieces.forEach(ByteBuf::release);
-        pieces.clear();
+        chunks.forEach(ByteBuf::release);
+        chunks.clear();
     }
 
     /** Returns a writable buffer, adding one if the last is full. Buffer sizes grow with the text, up to 1 MiB. */
-    private ByteBuf pieceWithRoom(int neededBytes) {
-        if (!pieces.isEmpty() && pieces.get(pieces.size() - 1).isWritable()) {
-            return pieces.get(pieces.size() - 1);
+    private ByteBuf chunkWithRoom(int neededBytes) {
+        if (!chunks.isEmpty() && chunks.get(chunks.size() - 1).isWritable()) {
+            return chunks.get(chunks.size() - 1);
         }
-        int capacity = (int) Math.min(PIECE_BYTES_MAX, Math.max(neededBytes, sizeBytes));
-        ByteBuf piece = allocator.buffer(capacity, capacity);
-        pieces.add(piece);
-        return piece;
+        int capacity = (int) Math.min(CHUNK_BYTES_MAX, Math.max(neededBytes, sizeBytes));
+        ByteBuf chunk = allocator.buffer(capacity, capacity);
+        chunks.add(chunk);
+        return chunk;
     }
 
-    private final class Pieces extends OutputStream {
+    private final class ChunkOutputStream extends OutputStream {
 
         @Override
         public void write(int b) {
@@ -92,9 +92,9 @@ final class JsonText {
         @Override
         public void write(byte[] bytes, int offset, int length) {
             for (int written = 0; written < length; ) {
-                ByteBuf piece = pieceWithRoom(length - written);
-                int next = Math.min(piece.writableBytes(), length - written);
-                piece.writeBytes(bytes, offset + written, next);
+                ByteBuf chunk = chunkWithRoom(length - written);
+                int next = Math.min(chunk.writableBytes(), length - written);
+                chunk.writeBytes(bytes, offset + written, next);
                 written += next;
                 sizeBytes += next;
             }

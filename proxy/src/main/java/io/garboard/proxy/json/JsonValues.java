@@ -27,14 +27,14 @@ final class JsonValues implements HttpCall.BodyReader {
     }
 
     @Override
-    public void add(ByteBuf piece) {
+    public void add(ByteBuf chunk) {
         try {
             if (bytes == null) {
-                bytes = allocator.buffer(piece.readableBytes());
+                bytes = allocator.buffer(chunk.readableBytes());
             }
-            bytes.writeBytes(piece);
+            bytes.writeBytes(chunk);
         } finally {
-            piece.release();
+            chunk.release();
         }
     }
 

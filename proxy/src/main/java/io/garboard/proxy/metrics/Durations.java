@@ -74,7 +74,7 @@ public final class Durations {
     }
 
     /** Returns the mutable count behind {@code etcd_disk_defrag_inflight}. */
-    public AtomicInteger defragmentationsUnderWay() {
+    public AtomicInteger defragmentationsInFlight() {
         return defragmentations;
     }
 

@@ -98,16 +98,16 @@ public final class MetricsRegistry implements MetricsScrape, AutoCloseable {
      * names are Micrometer's own, and are converted as usual.
      */
     private static final class EtcdNames implements NamingConvention {
-        private final NamingConvention ofLibrary = new PrometheusNamingConvention();
+        private final NamingConvention prometheusNaming = new PrometheusNamingConvention();
 
         @Override
         public String name(String name, Meter.Type type, @Nullable String baseUnit) {
-            return name.indexOf('.') < 0 ? name : ofLibrary.name(name, type, baseUnit);
+            return name.indexOf('.') < 0 ? name : prometheusNaming.name(name, type, baseUnit);
         }
 
         @Override
         public String tagKey(String key) {
-            return ofLibrary.tagKey(key);
+            return prometheusNaming.tagKey(key);
         }
     }
 }

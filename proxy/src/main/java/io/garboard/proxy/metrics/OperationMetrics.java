@@ -58,7 +58,7 @@ final class OperationMetrics implements OperationObserver {
     }
 
     @Override
-    public void answered(String operation, boolean success, long nanos) {
+    public void requestCompleted(String operation, boolean success, long nanos) {
         requests.observe(operation, success, nanos);
     }
 

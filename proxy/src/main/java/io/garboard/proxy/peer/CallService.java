@@ -44,11 +44,11 @@ final class CallService implements HttpService {
             response.complete(HttpResponse.of(HttpStatus.BAD_REQUEST));
             return response;
         }
-        context.handler().called(Handshake.from(http.headers()), request, new PeerCallback() {
+        context.handler().handleRequest(Handshake.from(http.headers()), request, new PeerCallback() {
             @Override
-            public void answer(PeerResponse answer) {
+            public void pending(PeerResponse pending) {
                 response.complete(
-                        HttpResponse.of(HttpStatus.OK, MediaType.OCTET_STREAM, HttpData.wrap(answer.toByteArray())));
+                        HttpResponse.of(HttpStatus.OK, MediaType.OCTET_STREAM, HttpData.wrap(pending.toByteArray())));
             }
 
             @Override

@@ -40,7 +40,7 @@ final class ClientAddressCheck extends SimpleDecoratingHttpService {
     private static final int IP_ADDRESS = 7;
 
     private final Executor blocking;
-    private final LogDeduplicator told = new LogDeduplicator();
+    private final LogDeduplicator logged = new LogDeduplicator();
 
     ClientAddressCheck(HttpService delegate, Executor blocking) {
         super(delegate);
@@ -114,7 +114,7 @@ final class ClientAddressCheck extends SimpleDecoratingHttpService {
 
     private HttpResponse refuse(InetAddress caller, X509Certificate certificate) {
         String reason = "the certificate does not name the caller's address " + caller.getHostAddress();
-        if (told.isNew(reason)) {
+        if (logged.isNew(reason)) {
             LOG.warn("a peer is turned away: {} (subject {})", reason, certificate.getSubjectX500Principal());
         }
         return HttpResponse.of(HttpStatus.FORBIDDEN, MediaType.PLAIN_TEXT_UTF_8, reason);

@@ -27,7 +27,7 @@ final class FrameReader {
     private final int maxFrameBytes;
     private final Sink sink;
     private final ByteBufSource source = new ByteBufSource(Unpooled.EMPTY_BUFFER);
-    private @Nullable CompositeByteBuf pieces;
+    private @Nullable CompositeByteBuf cumulation;
 
     FrameReader(MessageReader messages, ByteBufAllocator alloc, int maxFrameBytes, Sink sink) {
         this.messages = messages;
@@ -42,7 +42,7 @@ final class FrameReader {
      * @throws MalformedMessageException if a frame is malformed; no more data may be added afterwards
      */
     void add(ByteBuf data) throws MalformedMessageException {
-        CompositeByteBuf waiting = pieces;
+        CompositeByteBuf waiting = cumulation;
         if (waiting != null) {
             waiting.addComponent(true, data);
             readFrames(waiting);
@@ -56,7 +56,7 @@ final class FrameReader {
         try {
             readFrames(data);
             if (data.isReadable()) {
-                pieces = alloc.compositeBuffer(Integer.MAX_VALUE).addComponent(true, data.retain());
+                cumulation = alloc.compositeBuffer(Integer.MAX_VALUE).addComponent(true, data.retain());
             }
         } finally {
             data.release();
@@ -93,9 +93,9 @@ final class FrameReader {
 
     /** Releases the buffers of an incomplete frame. Idempotent. */
     void close() {
-        if (pieces != null) {
-            pieces.release();
-            pieces = null;
+        if (cumulation != null) {
+            cumulation.release();
+            cumulation = null;
         }
     }
 

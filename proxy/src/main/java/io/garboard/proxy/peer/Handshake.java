@@ -5,7 +5,7 @@ import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.common.RequestHeaders;
-import io.garboard.core.membership.HistoryOrigin;
+import io.garboard.core.membership.ClusterOrigin;
 import io.garboard.core.peer.PeerHandler;
 import io.netty.util.AsciiString;
 import org.jspecify.annotations.Nullable;
@@ -25,17 +25,18 @@ final class Handshake {
     static final String REMOVED = "the member has been permanently removed from the cluster";
 
     /** The reason for rejecting a member that has forgotten its votes and the entries that it acknowledged. */
-    static final String LOST = "the member has run before, and its data is gone";
+    static final String DATA_LOST = "the member has run before, and its data is gone";
 
-    static final String OTHER_HISTORY = "origin mismatch: the two members come from different restores or bootstraps of"
-            + " this cluster. Run the same restore on every machine, or remove the stale member and add it again with an"
-            + " empty data directory";
+    static final String ORIGIN_MISMATCH =
+            "origin mismatch: the two members come from different restores or bootstraps of"
+                    + " this cluster. Run the same restore on every machine, or remove the stale member and add it again with an"
+                    + " empty data directory";
 
     static final String FORCED_OUT =
             "origin mismatch: one member was forced to continue as a new cluster without the other."
                     + " Choose the side whose data you keep, then stop the other's members and add them with empty data directories";
 
-    static final String RUNS_TWICE =
+    static final String DUPLICATE_PROCESS =
             "another process has been connected as this member. If this lasts, one of the two runs on a"
                     + " copy of the other's disk: stop it. If the member has moved, run etcdctl member update";
 
@@ -43,7 +44,7 @@ final class Handshake {
     private final PeerHandler handler;
     private final ForeignCallers foreign;
 
-    private final LogDeduplicator told = new LogDeduplicator();
+    private final LogDeduplicator logged = new LogDeduplicator();
 
     Handshake(PeerConfig config, PeerHandler handler, ForeignCallers foreign) {
         this.foreign = foreign;
@@ -66,7 +67,7 @@ final class Handshake {
             String from = id(headers, PeerProtocol.FROM) == null
                     ? "an unknown member"
                     : "member " + Long.toHexString(from(headers));
-            if (told.isNew(from + refusal.reason())) {
+            if (logged.isNew(from + refusal.reason())) {
                 LOG.warn("{} is turned away: {}", from, refusal.reason());
             }
         }
@@ -76,8 +77,8 @@ final class Handshake {
     private @Nullable Refusal decide(RequestHeaders headers) {
         String version = headers.get(PeerProtocol.VERSION_HEADER, "none");
         if (!version.equals(Integer.toString(PeerProtocol.VERSION))) {
-            return failed("protocol version " + (version.length() > 10 ? "unknown" : version) + " (expected: "
-                    + PeerProtocol.VERSION + ")");
+            return preconditionFailed("protocol version " + (version.length() > 10 ? "unknown" : version)
+                    + " (expected: " + PeerProtocol.VERSION + ")");
         }
         Long from = id(headers, PeerProtocol.FROM);
         Long to = id(headers, PeerProtocol.TO);
@@ -92,7 +93,7 @@ final class Handshake {
                             + Long.toHexString(config.clusterId()) + ")");
         }
         if (origin(headers).conflictsWith(handler.origin())) {
-            return foreign(from, OTHER_HISTORY);
+            return foreign(from, ORIGIN_MISMATCH);
         }
         if (handler.isRemoved(from)) {
             if (handler.isForcedOut(from)) {
@@ -101,11 +102,11 @@ final class Handshake {
             return new Refusal(HttpStatus.GONE, REMOVED);
         }
         if (to != config.memberId() || from == config.memberId()) {
-            return failed("member ID mismatch: from " + Long.toHexString(from) + " to " + Long.toHexString(to)
-                    + " (this is " + Long.toHexString(config.memberId()) + ")");
+            return preconditionFailed("member ID mismatch: from " + Long.toHexString(from) + " to "
+                    + Long.toHexString(to) + " (this is " + Long.toHexString(config.memberId()) + ")");
         }
-        if (hasLostHistory(handler, from, headers)) {
-            return new Refusal(HttpStatus.CONFLICT, LOST);
+        if (hasLostData(handler, from, headers)) {
+            return new Refusal(HttpStatus.CONFLICT, DATA_LOST);
         }
         return null;
     }
@@ -114,20 +115,20 @@ final class Handshake {
      * Returns whether the peer that sent these headers has run before, but now has no data. A quorum may have depended
      * on the entries that it acknowledged, so no messages are exchanged with it.
      */
-    static boolean hasLostHistory(PeerHandler handler, long memberId, HttpHeaders headers) {
-        return headers.contains(PeerProtocol.NO_HISTORY) && handler.isStarted(memberId);
+    static boolean hasLostData(PeerHandler handler, long memberId, HttpHeaders headers) {
+        return headers.contains(PeerProtocol.NO_DATA) && handler.isStarted(memberId);
     }
 
-    static HistoryOrigin origin(HttpHeaders headers) {
-        return HistoryOrigin.parse(headers.get(PeerProtocol.ORIGIN));
+    static ClusterOrigin origin(HttpHeaders headers) {
+        return ClusterOrigin.parse(headers.get(PeerProtocol.ORIGIN));
     }
 
     private Refusal foreign(long from, String reason) {
         foreign.refused("member " + Long.toHexString(from) + ": " + reason);
-        return failed(reason);
+        return preconditionFailed(reason);
     }
 
-    private static Refusal failed(String reason) {
+    private static Refusal preconditionFailed(String reason) {
         return new Refusal(HttpStatus.PRECONDITION_FAILED, reason);
     }
 

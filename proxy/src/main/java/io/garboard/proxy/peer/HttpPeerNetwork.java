@@ -127,11 +127,11 @@ public final class HttpPeerNetwork implements PeerNetwork {
     }
 
     @Override
-    public void members(List<PeerAddress> others) {
+    public void setPeers(List<PeerAddress> others) {
         Running now = running;
         if (now != null) {
-            now.links().members(others);
-            now.streams().checkMembers();
+            now.links().setPeers(others);
+            now.streams().closeStreamsOfRemovedMembers();
         }
     }
 

@@ -35,13 +35,13 @@ final class InboundSnapshot implements Subscriber<HttpObject> {
     private final EventLoop loop;
     private final Executor blocking;
     private final PeerMetrics.ForMember metrics;
-    private final PeerMetrics.SnapshotMetrics.Underway timer;
+    private final PeerMetrics.SnapshotMetrics.Transfer timer;
     private final AtomicBoolean ended = new AtomicBoolean();
     private @Nullable Subscription subscription;
     private long receivedTo;
     private boolean storing;
-    private boolean isWhole;
-    private @Nullable String broken;
+    private boolean fullyReceived;
+    private @Nullable String abortReason;
 
     InboundSnapshot(
             long from,
@@ -79,64 +79,64 @@ final class InboundSnapshot implements Subscriber<HttpObject> {
     @Override
     public void onNext(HttpObject object) {
         if (!(object instanceof HttpData data)) {
-            ask();
+            requestNextChunk();
             return;
         }
         metrics.receivedBytes.add(data.length());
         receivedTo += data.length();
         if (ended.get() || receivedTo > sizeBytes) {
             data.close();
-            breakOff("more bytes than were announced");
+            abortTransfer("more bytes than were announced");
             return;
         }
         storing = true;
         blocking.execute(() -> store(data.byteBuf()));
     }
 
-    private void ask() {
+    private void requestNextChunk() {
         if (subscription != null) {
             subscription.request(1);
         }
     }
 
     /** Runs on the blocking executor. */
-    private void store(ByteBuf piece) {
+    private void store(ByteBuf chunk) {
         try {
-            receiver.write(piece.nioBuffer());
+            receiver.write(chunk.nioBuffer());
             loop.execute(this::stored);
         } catch (IOException | RuntimeException e) {
             loop.execute(() -> {
                 storing = false;
-                breakOff(String.valueOf(e.getMessage()));
+                abortTransfer(String.valueOf(e.getMessage()));
             });
         } finally {
-            piece.release();
+            chunk.release();
         }
     }
 
     private void stored() {
         storing = false;
-        if (broken != null) {
-            breakOff(broken);
-        } else if (isWhole) {
+        if (abortReason != null) {
+            abortTransfer(abortReason);
+        } else if (fullyReceived) {
             end();
         } else {
-            ask();
+            requestNextChunk();
         }
     }
 
     @Override
     public void onError(Throwable cause) {
-        breakOff(ConnectionFailures.text(cause));
+        abortTransfer(ConnectionFailures.text(cause));
     }
 
     @Override
     public void onComplete() {
         if (receivedTo < sizeBytes) {
-            breakOff("the stream ended after " + receivedTo + " of " + sizeBytes + " bytes");
+            abortTransfer("the stream ended after " + receivedTo + " of " + sizeBytes + " bytes");
         } else if (storing) {
             // onComplete needs no demand, so it can arrive while the last chunk is still being written.
-            isWhole = true;
+            fullyReceived = true;
         } else {
             end();
         }
@@ -155,29 +155,29 @@ final class InboundSnapshot implements Subscriber<HttpObject> {
             receiver.complete();
         } catch (IOException | RuntimeException e) {
             outcome = String.valueOf(e.getMessage());
-            receiver.broken(outcome);
+            receiver.abort(outcome);
         }
         timer.ended(outcome.equals(PeerProtocol.DELIVERED));
-        answer(outcome);
+        respond(outcome);
     }
 
     /** Aborts the transfer. If a chunk is being stored, the abort is deferred until that write ends. */
-    private void breakOff(String reason) {
+    private void abortTransfer(String reason) {
         if (storing) {
-            broken = reason;
+            abortReason = reason;
         } else if (ended.compareAndSet(false, true)) {
             LOG.warn("failed to receive a snapshot from member {}: {}", Long.toHexString(from), reason);
             timer.ended(false);
             metrics.receiveFailed();
-            blocking.execute(() -> receiver.broken(reason));
-            answer(reason);
+            blocking.execute(() -> receiver.abort(reason));
+            respond(reason);
             if (subscription != null) {
                 subscription.cancel();
             }
         }
     }
 
-    private void answer(String text) {
+    private void respond(String text) {
         // The write fails only if the response is closed, so the sender could not read the text anyway.
         var unused = response.tryWrite(HttpData.ofUtf8(text));
         response.close();

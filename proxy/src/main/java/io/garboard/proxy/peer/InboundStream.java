@@ -10,7 +10,7 @@ import com.linecorp.armeria.common.ResponseHeaders;
 import com.linecorp.armeria.common.ResponseHeadersBuilder;
 import com.linecorp.armeria.common.stream.SubscriptionOption;
 import com.linecorp.armeria.server.ServiceRequestContext;
-import io.garboard.core.membership.HistoryOrigin;
+import io.garboard.core.membership.ClusterOrigin;
 import io.garboard.core.peer.MalformedMessageException;
 import io.garboard.core.peer.MessageReader;
 import io.garboard.core.peer.PeerHandler;
@@ -48,9 +48,9 @@ final class InboundStream implements Subscriber<HttpObject>, FrameReader.Sink {
     private final Runnable onEnd;
     private @Nullable Subscription subscription;
     private CompletableFuture<Void> echo = CompletableFuture.completedFuture(null);
-    private HistoryOrigin origin = HistoryOrigin.UNKNOWN;
+    private ClusterOrigin origin = ClusterOrigin.UNKNOWN;
     private boolean ended;
-    private boolean heard;
+    private boolean receivedSinceCheck;
     private long echoedNanos = System.nanoTime();
 
     InboundStream(
@@ -90,17 +90,17 @@ final class InboundStream implements Subscriber<HttpObject>, FrameReader.Sink {
         origin = Handshake.origin(request.headers());
         headers.add(PeerProtocol.ORIGIN, handler.origin().toString());
         headers.add(PeerProtocol.PROCESS, process);
-        if (!handler.hasHistory()) {
-            headers.add(PeerProtocol.NO_HISTORY, "true");
+        if (!handler.hasLeaderEntry()) {
+            headers.add(PeerProtocol.NO_DATA, "true");
         }
         response.write(headers.build());
         request.subscribe(this, loop, SubscriptionOption.WITH_POOLED_OBJECTS);
         var check = loop.scheduleAtFixedRate(
                 Supervisor.supervised("peer-silence-check", () -> {
-                    if (!heard) {
+                    if (!receivedSinceCheck) {
                         end("no data received for " + silenceMillis + " ms");
                     }
-                    heard = false;
+                    receivedSinceCheck = false;
                 }),
                 silenceMillis,
                 silenceMillis,
@@ -120,7 +120,7 @@ final class InboundStream implements Subscriber<HttpObject>, FrameReader.Sink {
         if (!(object instanceof HttpData data)) {
             return;
         }
-        heard = true;
+        receivedSinceCheck = true;
         metrics.receivedBytes.add(data.length());
         if (ended) {
             data.close();
@@ -149,7 +149,7 @@ final class InboundStream implements Subscriber<HttpObject>, FrameReader.Sink {
     public void probe(long nonce) {
         // Check the origin again: this member may have learned its own since the handshake.
         if (origin.conflictsWith(handler.origin())) {
-            close(Handshake.OTHER_HISTORY);
+            close(Handshake.ORIGIN_MISMATCH);
         }
         echo(nonce);
     }

@@ -10,7 +10,7 @@ final class LogDeduplicator {
 
     private static final int MAX_REMEMBERED = 256;
 
-    private final Set<String> told = Collections.newSetFromMap(Collections.synchronizedMap(new LinkedHashMap<>() {
+    private final Set<String> logged = Collections.newSetFromMap(Collections.synchronizedMap(new LinkedHashMap<>() {
         private static final long serialVersionUID = 1;
 
         @Override
@@ -19,7 +19,7 @@ final class LogDeduplicator {
         }
     }));
 
-    boolean isNew(String sentence) {
-        return told.add(sentence);
+    boolean isNew(String message) {
+        return logged.add(message);
     }
 }

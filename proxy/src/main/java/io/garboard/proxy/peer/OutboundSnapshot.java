@@ -36,8 +36,8 @@ final class OutboundSnapshot implements Publisher<HttpObject>, Subscription, Sub
     private final EventLoop loop;
     private final Executor blocking;
     private final PeerMetrics.ForMember metrics;
-    private final PeerMetrics.SnapshotMetrics.Underway timer;
-    private final StringBuilder said = new StringBuilder();
+    private final PeerMetrics.SnapshotMetrics.Transfer timer;
+    private final StringBuilder responseText = new StringBuilder();
     private @Nullable Subscriber<? super HttpObject> body;
     private @Nullable HttpStatus status;
     private long demand;
@@ -69,9 +69,9 @@ final class OutboundSnapshot implements Publisher<HttpObject>, Subscription, Sub
 
     /** Returns whether the transfer has made progress since the previous call. */
     boolean takeProgress() {
-        boolean moved = progress;
+        boolean progressed = progress;
         progress = false;
-        return moved;
+        return progressed;
     }
 
     boolean isEnded() {
@@ -150,14 +150,14 @@ final class OutboundSnapshot implements Publisher<HttpObject>, Subscription, Sub
                 }
             }
             chunk.writerIndex(length);
-            loop.execute(() -> give(chunk));
+            loop.execute(() -> sendChunk(chunk));
         } catch (IOException | RuntimeException e) {
             chunk.release();
             loop.execute(() -> fail("cannot read the snapshot: " + e.getMessage()));
         }
     }
 
-    private void give(ByteBuf chunk) {
+    private void sendChunk(ByteBuf chunk) {
         reading = false;
         Subscriber<? super HttpObject> subscriber = body;
         if (ended || subscriber == null) {
@@ -185,8 +185,8 @@ final class OutboundSnapshot implements Publisher<HttpObject>, Subscription, Sub
             if (headers.status().equals(HttpStatus.OK)) {
                 start(headers.getLong(PeerProtocol.SNAPSHOT_FROM_BYTE, -1));
             }
-        } else if (object instanceof HttpData data && said.length() < MAX_REASON_BYTES) {
-            said.append(data.toString(StandardCharsets.UTF_8));
+        } else if (object instanceof HttpData data && responseText.length() < MAX_REASON_BYTES) {
+            responseText.append(data.toString(StandardCharsets.UTF_8));
         }
     }
 
@@ -209,12 +209,12 @@ final class OutboundSnapshot implements Publisher<HttpObject>, Subscription, Sub
         if (ended) {
             return;
         }
-        if (HttpStatus.OK.equals(status) && said.toString().equals(PeerProtocol.DELIVERED)) {
+        if (HttpStatus.OK.equals(status) && responseText.toString().equals(PeerProtocol.DELIVERED)) {
             ended = true;
             timer.ended(true);
             callback.delivered();
         } else {
-            fail(said.isEmpty() ? "the receiver ended the stream" : said.toString());
+            fail(responseText.isEmpty() ? "the receiver ended the stream" : responseText.toString());
         }
     }
 }

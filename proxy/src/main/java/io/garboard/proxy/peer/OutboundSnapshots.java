@@ -13,11 +13,11 @@ import java.util.concurrent.TimeUnit;
 final class OutboundSnapshots {
 
     /** The stall timeout, in multiples of {@code silenceMillis}. The receiver may have gigabytes to verify. */
-    private static final int STALL_SILENCES = 24;
+    private static final int STALL_TIMEOUT_FACTOR = 24;
 
     private final PeerContext context;
     private final PeerLinks links;
-    private final Set<OutboundSnapshot> underWay = ConcurrentHashMap.newKeySet();
+    private final Set<OutboundSnapshot> inFlight = ConcurrentHashMap.newKeySet();
 
     OutboundSnapshots(PeerContext context, PeerLinks links) {
         this.context = context;
@@ -33,7 +33,7 @@ final class OutboundSnapshots {
         }
         OutboundSnapshot send =
                 new OutboundSnapshot(file, callback, context, context.metrics().of(memberId));
-        underWay.add(send);
+        inFlight.add(send);
         context.clients().snapshotLoop().execute(() -> start(send, memberId, peer, file));
     }
 
@@ -42,7 +42,7 @@ final class OutboundSnapshots {
         PeerConnection connection = context.clients().connect(peer, loop);
         var response = connection.execute(
                 HttpRequest.of(OutboundSnapshot.headers(context.config(), memberId, file.header()), send));
-        long stallMillis = STALL_SILENCES * context.config().timing().silenceMillis();
+        long stallMillis = STALL_TIMEOUT_FACTOR * context.config().timing().silenceMillis();
         var watch = loop.scheduleAtFixedRate(
                 Supervisor.supervised("snapshot-stall-check", () -> {
                     if (!send.takeProgress()) {
@@ -55,13 +55,13 @@ final class OutboundSnapshots {
         var unusedOutcome = response.whenComplete().whenComplete((unused, failure) -> {
             watch.cancel(false);
             connection.close();
-            underWay.remove(send);
+            inFlight.remove(send);
         });
         response.subscribe(send, loop);
     }
 
     void close() {
-        for (OutboundSnapshot send : underWay) {
+        for (OutboundSnapshot send : inFlight) {
             context.clients().snapshotLoop().execute(() -> send.fail("closed"));
         }
     }

@@ -25,7 +25,7 @@ final class PeerCalls {
 
     private final PeerContext context;
     private final PeerLinks links;
-    private final Map<Long, AtomicInteger> underWay = new ConcurrentHashMap<>();
+    private final Map<Long, AtomicInteger> inFlight = new ConcurrentHashMap<>();
 
     PeerCalls(PeerContext context, PeerLinks links) {
         this.context = context;
@@ -35,10 +35,10 @@ final class PeerCalls {
     void call(long memberId, PeerRequest request, long timeoutMillis, PeerCallback callback) {
         PeerLink link = links.find(memberId);
         PeerConnection client = link == null ? null : link.client();
-        AtomicInteger count = underWay.computeIfAbsent(memberId, id -> new AtomicInteger());
+        AtomicInteger count = inFlight.computeIfAbsent(memberId, id -> new AtomicInteger());
         if (client == null
                 || timeoutMillis <= 0
-                || count.incrementAndGet() > context.config().limits().callsUnderWay()) {
+                || count.incrementAndGet() > context.config().limits().callsInFlight()) {
             if (client != null && timeoutMillis > 0) {
                 count.decrementAndGet();
             }
@@ -52,12 +52,12 @@ final class PeerCalls {
                 HttpData.wrap(request.toByteArray()));
         var unused = client.call(http, timeoutMillis).handle((response, failure) -> {
             count.decrementAndGet();
-            answer(response, failure, callback);
+            completeCallback(response, failure, callback);
             return null;
         });
     }
 
-    private static void answer(
+    private static void completeCallback(
             @Nullable AggregatedHttpResponse response, @Nullable Throwable failure, PeerCallback callback) {
         if (response == null) {
             callback.fail(kindOf(failure));
@@ -69,7 +69,7 @@ final class PeerCalls {
             return;
         }
         try {
-            callback.answer(PeerResponse.parseFrom(response.content().array()));
+            callback.pending(PeerResponse.parseFrom(response.content().array()));
         } catch (InvalidProtocolBufferException e) {
             LOG.warn("a member's response to a call is malformed: {}", e.getMessage());
             callback.fail(PeerFailure.CONNECTION_LOST);

@@ -93,21 +93,21 @@ public record PeerConfig(
      * @param controlBytes the capacity of the queue for messages without entries
      * @param bulkBytes the capacity of the queue for messages with entries; an empty queue accepts one larger message
      * @param frameBytes the largest message that is sent or accepted
-     * @param callsUnderWay the maximum number of concurrent calls
+     * @param callsInFlight the maximum number of concurrent calls
      */
-    public record Limits(int queuedMessages, int controlBytes, int bulkBytes, int frameBytes, int callsUnderWay) {
+    public record Limits(int queuedMessages, int controlBytes, int bulkBytes, int frameBytes, int callsInFlight) {
 
         public static final Limits DEFAULT = new Limits(4096, 4 << 20, 32 << 20, 256 << 20, 4096);
 
         public Limits {
-            if (queuedMessages < 1 || controlBytes < 1 || bulkBytes < 1 || frameBytes < 1 || callsUnderWay < 1) {
+            if (queuedMessages < 1 || controlBytes < 1 || bulkBytes < 1 || frameBytes < 1 || callsInFlight < 1) {
                 throw new IllegalArgumentException("peer limits must be positive");
             }
         }
 
         /** Returns a copy with the given {@code queuedMessages} and {@code bulkBytes}. */
         public Limits withQueue(int messages, int bytes) {
-            return new Limits(messages, controlBytes, bytes, frameBytes, callsUnderWay);
+            return new Limits(messages, controlBytes, bytes, frameBytes, callsInFlight);
         }
     }
 }

@@ -116,8 +116,8 @@ final class PeerExchange extends SimpleChannelInboundHandler<Object> {
         }
 
         @Override
-        public void onNext(HttpObject piece) {
-            ChannelFuture writing = stream.writeAndFlush(new DefaultHttp2DataFrame(((HttpData) piece).byteBuf()));
+        public void onNext(HttpObject chunk) {
+            ChannelFuture writing = stream.writeAndFlush(new DefaultHttp2DataFrame(((HttpData) chunk).byteBuf()));
             // A failed write needs no handling: the stream has failed too, which ends the response.
             writing.addListener(written -> {
                 if (written.isSuccess()) {

@@ -36,7 +36,7 @@ final class PeerLink implements PeerStream.Owner {
     private final PeerStream control;
     private final PeerStream bulk;
     private final Set<StreamKind> streamsUp = EnumSet.noneOf(StreamKind.class);
-    private final Whereabouts whereabouts;
+    private final PeerLocator locator;
     private final LongPredicate isConnected;
     private final Map<StreamKind, String> processes = new EnumMap<>(StreamKind.class);
     private List<String> urls;
@@ -58,7 +58,7 @@ final class PeerLink implements PeerStream.Owner {
         this.urls = address.peerUrls();
         this.context = context;
         this.metrics = context.metrics().of(memberId);
-        this.whereabouts = new Whereabouts(
+        this.locator = new PeerLocator(
                 TimeUnit.MILLISECONDS.toNanos(2 * context.config().timing().silenceMillis()));
         this.control = new PeerStream(StreamKind.CONTROL, memberId, urls, context, this);
         this.bulk = new PeerStream(StreamKind.BULK, memberId, urls, context, this);
@@ -122,21 +122,21 @@ final class PeerLink implements PeerStream.Owner {
 
     /** Returns false if an inbound stream seems to come from a process that runs on a copy of the member's disk. */
     boolean admits(RequestHeaders headers) {
-        Whereabouts.Verdict verdict = whereabouts.called(
+        PeerLocator.Verdict verdict = locator.checkCaller(
                 headers.get(PeerProtocol.PROCESS, ""),
                 PeerProtocol.urls(headers, PeerProtocol.MOVED_TO),
                 System.nanoTime());
         context.loop().execute(() -> {
-            dialWhereItIs();
-            if (verdict == Whereabouts.Verdict.ADMIT_ORIGINAL) {
+            updateDialUrls();
+            if (verdict == PeerLocator.Verdict.ADMIT_ORIGINAL) {
                 reconnect();
             }
         });
-        return verdict != Whereabouts.Verdict.REFUSE;
+        return verdict != PeerLocator.Verdict.REFUSE;
     }
 
-    void hungUp() {
-        whereabouts.hungUp();
+    void inboundStreamClosed() {
+        locator.inboundStreamClosed();
     }
 
     private String hex() {
@@ -152,17 +152,17 @@ final class PeerLink implements PeerStream.Owner {
 
     void urls(List<String> changed) {
         if (!changed.equals(urls)) {
-            whereabouts.listedElsewhere();
+            locator.peerUrlsUpdated();
         }
         urls = changed;
-        dialWhereItIs();
+        updateDialUrls();
     }
 
     /**
      * Returns whether a quorum is connected without this peer. Only then is a new address that the peer announces safe
      * to dial: otherwise a copy of the peer could complete a second quorum, on this side of a partition.
      */
-    private boolean hasQuorumWithoutIt() {
+    private boolean hasQuorumWithoutPeer() {
         List<ClusterMember> voters = context.handler().clusterMembers().stream()
                 .filter(member -> !member.learner())
                 .toList();
@@ -174,14 +174,14 @@ final class PeerLink implements PeerStream.Owner {
     }
 
     private void reconnect() {
-        control.abort(Handshake.RUNS_TWICE);
-        bulk.abort(Handshake.RUNS_TWICE);
+        control.abort(Handshake.DUPLICATE_PROCESS);
+        bulk.abort(Handshake.DUPLICATE_PROCESS);
     }
 
-    private void dialWhereItIs() {
-        Stream<String> moved = whereabouts.movedTo().stream()
-                .filter(url -> context.flags().initialCluster().contains(url) || hasQuorumWithoutIt());
-        List<String> all = Stream.concat(urls.stream(), moved).distinct().toList();
+    private void updateDialUrls() {
+        Stream<String> announced = locator.movedTo().stream()
+                .filter(url -> context.flags().initialCluster().contains(url) || hasQuorumWithoutPeer());
+        List<String> all = Stream.concat(urls.stream(), announced).distinct().toList();
         control.urls(all);
         bulk.urls(all);
     }
@@ -189,7 +189,7 @@ final class PeerLink implements PeerStream.Owner {
     @Override
     public void up(PeerStream stream, PeerConnection opened, PeerEndpoint endpoint, String process) {
         if (stream == control) {
-            whereabouts.connected(process, urls.contains(endpoint.url()));
+            locator.connected(process, urls.contains(endpoint.url()));
             client = opened;
             connected = endpoint;
             wasRunning = true;
@@ -218,9 +218,9 @@ final class PeerLink implements PeerStream.Owner {
         if (stream == control) {
             client = null;
             connected = null;
-            whereabouts.disconnected();
+            locator.disconnected();
         }
-        dialWhereItIs();
+        updateDialUrls();
         streamsUp.remove(kindOf(stream));
         processes.remove(kindOf(stream));
         boolean wasActive = activeSinceNanos != 0;
@@ -235,19 +235,19 @@ final class PeerLink implements PeerStream.Owner {
         unsent.forEach(context.handler()::notSent);
         if (stream == control && wasRunning && error.kind() == LinkError.Kind.REFUSED) {
             wasRunning = false;
-            context.handler().exited(memberId);
+            context.handler().reportPeerExited(memberId);
         }
         if (!closed) {
-            tell(wasUp, wasActive, refusal, error);
+            reportFailure(wasUp, wasActive, refusal, error);
         }
     }
 
     /** Records a stream's failure, and logs it if the reason is new. Reports fatal refusals to the handler. */
-    private void tell(boolean wasUp, boolean wasActive, @Nullable HttpStatus refusal, LinkError error) {
+    private void reportFailure(boolean wasUp, boolean wasActive, @Nullable HttpStatus refusal, LinkError error) {
         if (HttpStatus.GONE.equals(refusal)) {
             context.handler().removed(memberId);
         } else if (HttpStatus.CONFLICT.equals(refusal)) {
-            context.handler().lostHistory(memberId);
+            context.handler().reportDataLost(memberId);
         }
         if (wasUp && !wasActive && refusal == null) {
             // The other stream's failure, which usually has the same cause, has already been logged.

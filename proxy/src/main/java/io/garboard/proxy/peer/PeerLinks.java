@@ -21,7 +21,7 @@ final class PeerLinks {
         this.context = context;
     }
 
-    synchronized void members(List<PeerAddress> others) {
+    synchronized void setPeers(List<PeerAddress> others) {
         if (closed) {
             return;
         }
@@ -87,11 +87,11 @@ final class PeerLinks {
 
     /** Closes all links, and waits until none can reconnect. Must not be called on the event loop. */
     void close() {
-        List<PeerLink> last = end();
+        List<PeerLink> last = detachLinks();
         context.loop().submit(() -> last.forEach(PeerLink::close)).awaitUninterruptibly();
     }
 
-    private synchronized List<PeerLink> end() {
+    private synchronized List<PeerLink> detachLinks() {
         closed = true;
         List<PeerLink> last = links;
         links = List.of();

@@ -47,9 +47,9 @@ public final class PeerMetrics {
         final LongAdder sentBytes = new LongAdder();
         final LongAdder receivedBytes = new LongAdder();
         private final AtomicInteger active = new AtomicInteger();
-        private final RareCount disconnections;
-        private final RareCount sendFailures;
-        private final RareCount receiveFailures;
+        private final LazyCounter disconnections;
+        private final LazyCounter sendFailures;
+        private final LazyCounter receiveFailures;
         private final SnapshotMetrics snapshotsOut;
         private final SnapshotMetrics snapshotsIn;
         private final Timer.Builder roundTrips;
@@ -69,11 +69,11 @@ public final class PeerMetrics {
                     "The total number of bytes received from peers.",
                     receivedBytes,
                     from);
-            disconnections = new RareCount(
+            disconnections = new LazyCounter(
                     "etcd_network_disconnected_peers_total", "The total number of disconnected peers.", both);
-            sendFailures = new RareCount(
+            sendFailures = new LazyCounter(
                     "etcd_network_peer_sent_failures_total", "The total number of send failures from peers.", to);
-            receiveFailures = new RareCount(
+            receiveFailures = new LazyCounter(
                     "etcd_network_peer_received_failures_total",
                     "The total number of receive failures from peers.",
                     from);
@@ -115,12 +115,12 @@ public final class PeerMetrics {
             roundTrips.register(registry).record(nanos, TimeUnit.NANOSECONDS);
         }
 
-        SnapshotMetrics.Underway sendingSnapshot() {
+        SnapshotMetrics.Transfer sendingSnapshot() {
             return snapshotsOut.begin();
         }
 
-        SnapshotMetrics.Underway receivingSnapshot() {
-            SnapshotMetrics.Underway transfer = snapshotsIn.begin();
+        SnapshotMetrics.Transfer receivingSnapshot() {
+            SnapshotMetrics.Transfer transfer = snapshotsIn.begin();
             long startedNanos = System.nanoTime();
             return success -> {
                 if (success) {
@@ -133,14 +133,14 @@ public final class PeerMetrics {
     }
 
     /** A counter that is registered on its first increment. */
-    private final class RareCount {
+    private final class LazyCounter {
         private final String name;
         private final String help;
         private final Tags tags;
         private final LongAdder count = new LongAdder();
         private final AtomicBoolean registered = new AtomicBoolean();
 
-        RareCount(String name, String help, Tags tags) {
+        LazyCounter(String name, String help, Tags tags) {
             this.name = name;
             this.help = help;
             this.tags = tags;
@@ -187,11 +187,11 @@ public final class PeerMetrics {
 
         /** A snapshot transfer in progress. Call {@link #ended} exactly once. */
         @FunctionalInterface
-        interface Underway {
+        interface Transfer {
             void ended(boolean success);
         }
 
-        Underway begin() {
+        Transfer begin() {
             inFlight.incrementAndGet();
             Gauge.builder(name("inflights_total"), inFlight, AtomicInteger::get)
                     .tags(tags)

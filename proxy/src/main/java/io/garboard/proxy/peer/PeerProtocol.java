@@ -48,13 +48,13 @@ final class PeerProtocol {
      * Present on a stream's request or response if its sender holds only the cluster's bootstrap state: the sender has
      * never run, or has lost its data.
      */
-    static final AsciiString NO_HISTORY = AsciiString.cached("garboard-no-history");
+    static final AsciiString NO_DATA = AsciiString.cached("garboard-no-history");
 
     /** Present if a stream's sender has a leader, and knows that the receiver has run. Older releases omit it. */
-    static final AsciiString RECEIVER_IS_MISSED = AsciiString.cached("garboard-receiver-is-missed");
+    static final AsciiString RECEIVER_IS_EXPECTED = AsciiString.cached("garboard-receiver-is-missed");
 
     /**
-     * Sent along with {@link #RECEIVER_IS_MISSED} for an older release, which reads this header instead. Ignored on
+     * Sent along with {@link #RECEIVER_IS_EXPECTED} for an older release, which reads this header instead. Ignored on
      * receipt, because that release also sends it without a leader.
      */
     static final AsciiString RECEIVER_HAS_RUN = AsciiString.cached("garboard-receiver-has-run");
@@ -68,7 +68,7 @@ final class PeerProtocol {
     /** The advertised peer URLs of the sender of a stream, if they are not those in the member list. */
     static final AsciiString MOVED_TO = AsciiString.cached("garboard-moved-to");
 
-    /** The sender's {@code HistoryOrigin}, on a stream's request and response. Older releases omit it. */
+    /** The sender's {@code ClusterOrigin}, on a stream's request and response. Older releases omit it. */
     static final AsciiString ORIGIN = AsciiString.cached("garboard-origin");
 
     static final AsciiString SNAPSHOT_LEADER_TERM = AsciiString.cached("garboard-snapshot-leader-term");

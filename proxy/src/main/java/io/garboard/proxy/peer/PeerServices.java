@@ -14,8 +14,8 @@ import com.linecorp.armeria.server.ServiceRequestContext;
 import io.garboard.core.membership.ClusterMemberJson;
 import io.garboard.core.peer.PeerProgress;
 import io.garboard.core.peer.wire.ManagedStatus;
-import io.garboard.proxy.http.HttpAnswers;
-import io.garboard.proxy.http.VersionAnswer;
+import io.garboard.proxy.http.HttpResponses;
+import io.garboard.proxy.http.VersionResponse;
 import io.garboard.proxy.tls.PeerTlsConfig;
 import java.util.List;
 import java.util.function.Supplier;
@@ -75,7 +75,7 @@ final class PeerServices {
     private void noteTrusted(RequestHeaders headers) {
         String authority = headers.authority();
         if (authority != null && PeerProtocol.isForMember(headers)) {
-            context.handler().calledAsMember(authority, headers.contains(PeerProtocol.RECEIVER_IS_MISSED));
+            context.handler().calledAsMember(authority, headers.contains(PeerProtocol.RECEIVER_IS_EXPECTED));
         }
         List<String> urls = PeerProtocol.urls(headers, PeerProtocol.JOIN_AT);
         if (!urls.isEmpty()) {
@@ -99,13 +99,13 @@ final class PeerServices {
     }
 
     private static HttpResponse notFound() {
-        return HttpAnswers.error(HttpStatus.NOT_FOUND, "404 page not found");
+        return HttpResponses.error(HttpStatus.NOT_FOUND, "404 page not found");
     }
 
     /** Serves the member list as JSON, as etcd's peer port does. */
     private HttpResponse members(HttpRequest request) {
         if (request.method() != HttpMethod.GET) {
-            return HttpAnswers.methodNotAllowed(HttpMethod.GET);
+            return HttpResponses.methodNotAllowed(HttpMethod.GET);
         }
         ResponseHeadersBuilder headers = ResponseHeaders.builder(HttpStatus.OK)
                 .contentType(MediaType.JSON)
@@ -121,8 +121,8 @@ final class PeerServices {
 
     private HttpResponse version(HttpRequest request) {
         return request.method() == HttpMethod.GET
-                ? VersionAnswer.of(
+                ? VersionResponse.of(
                         context.config().versions(), context.handler().clusterVersion())
-                : HttpAnswers.methodNotAllowed(HttpMethod.GET);
+                : HttpResponses.methodNotAllowed(HttpMethod.GET);
     }
 }

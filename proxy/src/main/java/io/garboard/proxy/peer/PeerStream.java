@@ -7,7 +7,7 @@ import com.linecorp.armeria.common.RequestHeadersBuilder;
 import com.linecorp.armeria.common.ResponseHeaders;
 import io.garboard.core.cluster.ClusterMember;
 import io.garboard.core.cluster.LinkError;
-import io.garboard.core.membership.HistoryOrigin;
+import io.garboard.core.membership.ClusterOrigin;
 import io.garboard.core.raft.Message;
 import io.garboard.core.task.Supervisor;
 import io.netty.buffer.ByteBuf;
@@ -54,7 +54,7 @@ final class PeerStream implements StreamRequest.Owner {
     private final PeerContext context;
     private final EventLoop loop;
     private final Owner owner;
-    private final Reconnection reconnection;
+    private final ReconnectPolicy reconnection;
     private final SendQueue queue;
     private final FrameWriter writer = new FrameWriter();
     private final ByteBufAllocator alloc = PooledByteBufAllocator.DEFAULT;
@@ -69,12 +69,12 @@ final class PeerStream implements StreamRequest.Owner {
     private @Nullable PeerConnection connection;
     private @Nullable PeerEndpoint endpoint;
     private @Nullable Future<?> timer;
-    private HistoryOrigin origin = HistoryOrigin.UNKNOWN;
+    private ClusterOrigin origin = ClusterOrigin.UNKNOWN;
     private boolean up;
     private boolean closed;
     private long probeSentNanos;
     private boolean probeDue;
-    private boolean probeOpen;
+    private boolean probeOutstanding;
 
     /** When the receiver last sent {@link PeerProtocol#PROGRESS_NONCE} to show that data is arriving; 0 for never. */
     private volatile long progressNanos;
@@ -88,7 +88,7 @@ final class PeerStream implements StreamRequest.Owner {
         PeerConfig.Limits limits = context.config().limits();
         int queueBytes = kind == StreamKind.BULK ? limits.bulkBytes() : limits.controlBytes();
         this.queue = new SendQueue(limits.queuedMessages(), queueBytes, limits.frameBytes());
-        this.reconnection = new Reconnection(urls, context.config().timing(), context.jitter());
+        this.reconnection = new ReconnectPolicy(urls, context.config().timing(), context.jitter());
         this.metrics = context.metrics().of(memberId);
     }
 
@@ -143,10 +143,10 @@ final class PeerStream implements StreamRequest.Owner {
         connection = opened;
         PeerConfig config = context.config();
         // Allow the timeout once for connecting, and once for the handshake's response.
-        long patienceMillis = 2 * config.timing().connectMillis();
+        long timeoutMillis = 2 * config.timing().connectMillis();
         timer = loop.schedule(
-                () -> attempt.abort("no response to the handshake within " + patienceMillis + " ms"),
-                patienceMillis,
+                () -> attempt.abort("no response to the handshake within " + timeoutMillis + " ms"),
+                timeoutMillis,
                 TimeUnit.MILLISECONDS);
         opened.execute(HttpRequest.of(headers(config, address.url()), attempt)).subscribe(attempt.response(), loop);
     }
@@ -159,8 +159,8 @@ final class PeerStream implements StreamRequest.Owner {
             // belong to another cluster by mistake.
             if (member.id() == memberId
                     && member.peerUrls().contains(url)
-                    && context.handler().misses(memberId)) {
-                builder.add(PeerProtocol.RECEIVER_IS_MISSED, "true").add(PeerProtocol.RECEIVER_HAS_RUN, "true");
+                    && context.handler().expectsMember(memberId)) {
+                builder.add(PeerProtocol.RECEIVER_IS_EXPECTED, "true").add(PeerProtocol.RECEIVER_HAS_RUN, "true");
             }
             if (member.id() == config.memberId()) {
                 builder.add(PeerProtocol.PEER_URLS, String.join(",", member.peerUrls()));
@@ -172,8 +172,8 @@ final class PeerStream implements StreamRequest.Owner {
         }
         builder.add(PeerProtocol.ORIGIN, context.handler().origin().toString());
         builder.add(PeerProtocol.PROCESS, context.process());
-        if (!context.handler().hasHistory()) {
-            builder.add(PeerProtocol.NO_HISTORY, "true");
+        if (!context.handler().hasLeaderEntry()) {
+            builder.add(PeerProtocol.NO_DATA, "true");
         }
 
         return builder.build();
@@ -187,17 +187,17 @@ final class PeerStream implements StreamRequest.Owner {
         }
         origin = Handshake.origin(headers);
         if (origin.conflictsWith(context.handler().origin())) {
-            accepted.abort(Handshake.OTHER_HISTORY);
+            accepted.abort(Handshake.ORIGIN_MISMATCH);
             return;
         }
-        if (Handshake.hasLostHistory(context.handler(), memberId, headers)) {
-            accepted.abort(Handshake.LOST);
+        if (Handshake.hasLostData(context.handler(), memberId, headers)) {
+            accepted.abort(Handshake.DATA_LOST);
             return;
         }
         up = true;
         reconnection.succeeded();
         cancelTimer();
-        probeOpen = false;
+        probeOutstanding = false;
         queue.open();
         PeerConnection opened = connection;
         if (opened != null && endpoint != null) {
@@ -215,13 +215,13 @@ final class PeerStream implements StreamRequest.Owner {
         StreamRequest current = request;
         long silentNanos = System.nanoTime() - probeSentNanos;
         if (current != null && origin.conflictsWith(context.handler().origin())) {
-            current.abort(Handshake.OTHER_HISTORY);
-        } else if (!probeOpen) {
-            probeOpen = true;
+            current.abort(Handshake.ORIGIN_MISMATCH);
+        } else if (!probeOutstanding) {
+            probeOutstanding = true;
             probeDue = true;
             probeSentNanos = System.nanoTime();
             pump();
-        } else if (current != null && silentNanos > silenceNanos() && !hasReportedProgress()) {
+        } else if (current != null && silentNanos > probeTimeoutNanos() && !hasReportedProgress()) {
             String silence = "no response for " + TimeUnit.NANOSECONDS.toMillis(silentNanos) + " ms";
             current.abort(
                     kind == StreamKind.BULK
@@ -231,7 +231,7 @@ final class PeerStream implements StreamRequest.Owner {
     }
 
     /** Returns the probe timeout. It is longer on the bulk stream, where probes queue behind large messages. */
-    private long silenceNanos() {
+    private long probeTimeoutNanos() {
         long millis = context.config().timing().silenceMillis();
         return TimeUnit.MILLISECONDS.toNanos(kind == StreamKind.BULK ? 3 * millis : millis);
     }
@@ -240,8 +240,8 @@ final class PeerStream implements StreamRequest.Owner {
     public void echoed(long nonce) {
         if (nonce == PeerProtocol.PROGRESS_NONCE) {
             progressNanos = System.nanoTime();
-        } else if (probeOpen && nonce == probeSentNanos) {
-            probeOpen = false;
+        } else if (probeOutstanding && nonce == probeSentNanos) {
+            probeOutstanding = false;
             if (kind == StreamKind.CONTROL) {
                 // On the bulk stream, the round trip would measure the transfer of entries, not network latency.
                 metrics.roundTrip(System.nanoTime() - nonce);
@@ -259,10 +259,10 @@ final class PeerStream implements StreamRequest.Owner {
         StreamRequest current = request;
         while (current != null && current.isWritable()) {
             idle.set(false);
-            ByteBuf piece = nextPiece();
-            if (piece != null) {
-                metrics.sentBytes.add(piece.readableBytes());
-                current.write(piece);
+            ByteBuf chunk = nextChunk();
+            if (chunk != null) {
+                metrics.sentBytes.add(chunk.readableBytes());
+                current.write(chunk);
                 continue;
             }
             idle.set(true);
@@ -273,7 +273,7 @@ final class PeerStream implements StreamRequest.Owner {
         }
     }
 
-    private @Nullable ByteBuf nextPiece() {
+    private @Nullable ByteBuf nextChunk() {
         if (probeDue) {
             probeDue = false;
             probeSentNanos = System.nanoTime();

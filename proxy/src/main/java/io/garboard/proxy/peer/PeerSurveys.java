@@ -68,22 +68,22 @@ public final class PeerSurveys implements AutoCloseable {
         }
         Map<List<String>, CompletableFuture<ManagedStatus>> calls = new LinkedHashMap<>();
         members.forEach(urls -> calls.put(urls, firstOf(urls, url -> ask(url, headers))));
-        Map<List<String>, ManagedStatus> answers = new LinkedHashMap<>();
+        Map<List<String>, ManagedStatus> responses = new LinkedHashMap<>();
         Map<List<String>, String> errors = new HashMap<>();
         boolean tlsFailed = false;
-        int etcds = 0;
+        int etcdPeers = 0;
         for (Map.Entry<List<String>, CompletableFuture<ManagedStatus>> call : calls.entrySet()) {
             try {
-                answers.put(call.getKey(), call.getValue().get());
+                responses.put(call.getKey(), call.getValue().get());
             } catch (ExecutionException e) {
                 Throwable failure = e.getCause() == null ? e : e.getCause();
-                String etcd = asEtcd(ConnectionFailures.root(failure), headers);
+                String etcd = etcdPeerError(ConnectionFailures.root(failure), headers);
                 errors.put(call.getKey(), etcd.isEmpty() ? text(failure) : etcd);
-                etcds += etcd.isEmpty() ? 0 : 1;
+                etcdPeers += etcd.isEmpty() ? 0 : 1;
                 tlsFailed |= ConnectionFailures.of(failure).kind() == LinkError.Kind.TLS;
             }
         }
-        return new Survey(answers, errors, tlsFailed, etcds);
+        return new Survey(responses, errors, tlsFailed, etcdPeers);
     }
 
     private CompletableFuture<ManagedStatus> ask(String url, RequestHeaders headers) {
@@ -127,7 +127,7 @@ public final class PeerSurveys implements AutoCloseable {
      * Returns an error text if the failure suggests that the peer runs etcd, otherwise an empty string. etcd's peer
      * port responds to HTTP/2 in HTTP/1, treats it as gRPC, or closes the connection.
      */
-    private static String asEtcd(Throwable cause, RequestHeaders request) {
+    private static String etcdPeerError(Throwable cause, RequestHeaders request) {
         if (cause instanceof Http2Exception || cause.getCause() instanceof RemoteMembers.EtcdPeerException) {
             return "it still runs etcd";
         }

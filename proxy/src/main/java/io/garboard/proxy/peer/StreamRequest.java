@@ -58,14 +58,14 @@ final class StreamRequest implements Publisher<HttpObject>, Subscription {
     }
 
     /** Passes one chunk to the connection. Call only while {@link #isWritable} is true. */
-    void write(ByteBuf piece) {
+    void write(ByteBuf chunk) {
         Subscriber<? super HttpObject> subscriber = body;
         if (subscriber == null || demand <= 0) {
-            piece.release();
+            chunk.release();
             throw new IllegalStateException("the stream is not writable");
         }
         demand--;
-        subscriber.onNext(HttpData.wrap(piece));
+        subscriber.onNext(HttpData.wrap(chunk));
     }
 
     void abort(String why) {
@@ -135,11 +135,11 @@ final class StreamRequest implements Publisher<HttpObject>, Subscription {
                     owner.accepted(StreamRequest.this, headers);
                 }
             } else if (object instanceof HttpData data) {
-                take(data);
+                onData(data);
             }
         }
 
-        private void take(HttpData data) {
+        private void onData(HttpData data) {
             if (!accepted) {
                 if (reason.length() < MAX_REASON_BYTES) {
                     reason.append(data.toString(StandardCharsets.UTF_8));

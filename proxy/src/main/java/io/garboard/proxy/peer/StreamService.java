@@ -14,7 +14,7 @@ import java.util.concurrent.ConcurrentHashMap;
 final class StreamService {
 
     /** The idle timeout, in multiples of {@code silenceMillis}. A dead host never closes its streams. */
-    private static final int SILENCES = 6;
+    private static final int IDLE_TIMEOUT_FACTOR = 6;
 
     private record Key(long from, StreamKind kind) {}
 
@@ -41,27 +41,28 @@ final class StreamService {
         long from = Handshake.from(http.headers());
         PeerLink link = links.find(from);
         if (link != null && !link.admits(http.headers())) {
-            return new Handshake.Refusal(HttpStatus.PRECONDITION_FAILED, Handshake.RUNS_TWICE).response();
+            return new Handshake.Refusal(HttpStatus.PRECONDITION_FAILED, Handshake.DUPLICATE_PROCESS).response();
         }
         String peerUrls = http.headers().get(PeerProtocol.PEER_URLS, "");
         if (!peerUrls.isEmpty()) {
-            context.handler().introduced(new PeerAddress(from, List.of(peerUrls.split(","))));
+            context.handler().peerConnected(new PeerAddress(from, List.of(peerUrls.split(","))));
         }
         Key key = new Key(from, kind);
         InboundStream stream = new InboundStream(from, kind, context, request, ended -> {
             if (open.remove(key, ended) && kind == StreamKind.CONTROL && link != null) {
-                link.hungUp();
+                link.inboundStreamClosed();
             }
         });
         InboundStream before = open.put(key, stream);
         if (before != null) {
             before.close("the member has opened a new stream");
         }
-        return stream.serve(http, SILENCES * context.config().timing().silenceMillis());
+        return stream.serve(
+                http, IDLE_TIMEOUT_FACTOR * context.config().timing().silenceMillis());
     }
 
     /** Closes the streams of removed members, so that they reconnect and learn of their removal in the handshake. */
-    void checkMembers() {
+    void closeStreamsOfRemovedMembers() {
         for (InboundStream stream : open.values()) {
             if (context.handler().isRemoved(stream.from())) {
                 stream.close(Handshake.REMOVED);

@@ -3,7 +3,7 @@ package io.garboard.proxy.peer;
 import com.linecorp.armeria.common.HttpStatus;
 import io.garboard.core.peer.wire.ManagedStatus;
 import io.garboard.core.task.ProcessThreads;
-import io.garboard.proxy.http.HttpAnswers;
+import io.garboard.proxy.http.HttpResponses;
 import io.garboard.proxy.tls.PeerTls;
 import io.garboard.proxy.transport.EventLoops;
 import java.io.IOException;
@@ -34,7 +34,7 @@ public final class WaitingPeerListener implements AutoCloseable {
                     }
                     return ctx.path().equals(PeerProtocol.STATUS) || ctx.path().equals(PeerProtocol.IMPORT)
                             ? PeerServices.status(status.get())
-                            : HttpAnswers.error(HttpStatus.SERVICE_UNAVAILABLE, "the member is waiting to start");
+                            : HttpResponses.error(HttpStatus.SERVICE_UNAVAILABLE, "the member is waiting to start");
                 }));
         try {
             listeners.open();

@@ -17,7 +17,7 @@ public final class GoCipherSuites {
             List.of("TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256");
 
     /** Insecure suites, which {@code --cipher-suites} accepts but which are never negotiated. */
-    private static final List<String> BROKEN = List.of(
+    private static final List<String> INSECURE = List.of(
             "TLS_RSA_WITH_RC4_128_SHA",
             "TLS_RSA_WITH_3DES_EDE_CBC_SHA",
             "TLS_ECDHE_ECDSA_WITH_RC4_128_SHA",
@@ -25,25 +25,25 @@ public final class GoCipherSuites {
             "TLS_ECDHE_RSA_WITH_3DES_EDE_CBC_SHA");
 
     static {
-        TLS_1_3.forEach(GoCipherSuites::same);
-        BROKEN.forEach(GoCipherSuites::same);
-        same("TLS_RSA_WITH_AES_128_CBC_SHA256");
-        same("TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA256");
-        same("TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA256");
-        same("TLS_RSA_WITH_AES_128_CBC_SHA");
-        same("TLS_RSA_WITH_AES_256_CBC_SHA");
-        same("TLS_RSA_WITH_AES_128_GCM_SHA256");
-        same("TLS_RSA_WITH_AES_256_GCM_SHA384");
-        same("TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA");
-        same("TLS_ECDHE_ECDSA_WITH_AES_256_CBC_SHA");
-        same("TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA");
-        same("TLS_ECDHE_RSA_WITH_AES_256_CBC_SHA");
-        same("TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256");
-        same("TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384");
-        same("TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256");
-        same("TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384");
-        same("TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256");
-        same("TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256");
+        TLS_1_3.forEach(GoCipherSuites::addWithSameName);
+        INSECURE.forEach(GoCipherSuites::addWithSameName);
+        addWithSameName("TLS_RSA_WITH_AES_128_CBC_SHA256");
+        addWithSameName("TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA256");
+        addWithSameName("TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA256");
+        addWithSameName("TLS_RSA_WITH_AES_128_CBC_SHA");
+        addWithSameName("TLS_RSA_WITH_AES_256_CBC_SHA");
+        addWithSameName("TLS_RSA_WITH_AES_128_GCM_SHA256");
+        addWithSameName("TLS_RSA_WITH_AES_256_GCM_SHA384");
+        addWithSameName("TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA");
+        addWithSameName("TLS_ECDHE_ECDSA_WITH_AES_256_CBC_SHA");
+        addWithSameName("TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA");
+        addWithSameName("TLS_ECDHE_RSA_WITH_AES_256_CBC_SHA");
+        addWithSameName("TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256");
+        addWithSameName("TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384");
+        addWithSameName("TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256");
+        addWithSameName("TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384");
+        addWithSameName("TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256");
+        addWithSameName("TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256");
         JDK_NAMES.put("TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305", "TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256");
         JDK_NAMES.put("TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305", "TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256");
     }
@@ -53,12 +53,14 @@ public final class GoCipherSuites {
     static List<String> enabled(List<String> goNames) {
         return Stream.concat(
                         TLS_1_3.stream(),
-                        goNames.stream().filter(name -> !BROKEN.contains(name)).map(GoCipherSuites::toJdkName))
+                        goNames.stream()
+                                .filter(name -> !INSECURE.contains(name))
+                                .map(GoCipherSuites::toJdkName))
                 .distinct()
                 .toList();
     }
 
-    private static void same(String name) {
+    private static void addWithSameName(String name) {
         JDK_NAMES.put(name, name);
     }
 

@@ -80,7 +80,7 @@ public final class ReloadingTls implements TlsProvider {
                     TlsKeyPair pair = TlsKeyPair.of(
                             files.get(1).privateKey(),
                             CertificateChains.chainOfFirst(files.get(0).certificates()));
-                    TlsEngine.prove(pair, config, listens);
+                    TlsEngine.verifyKeyPair(pair, config, listens);
                     return Optional.of(pair);
                 });
     }
@@ -143,8 +143,8 @@ public final class ReloadingTls implements TlsProvider {
     public void configure(ServerBuilder server) {
         ServerTlsConfigBuilder tls = ServerTlsConfig.builder()
                 .clientAuth(config.demandsClientCertificate() ? ClientAuth.REQUIRE : ClientAuth.NONE)
-                .tlsCustomizer(
-                        context -> TlsEngine.server(context, config, shown()).trustManager(trust(null)));
+                .tlsCustomizer(context ->
+                        TlsEngine.server(context, config, currentKeyPair()).trustManager(trust(null)));
         if (!config.cipherSuites().isEmpty()) {
             // As in etcd, an explicit list may omit the cipher suites that HTTP/2 requires.
             tls.allowsUnsafeCiphers(true);
@@ -163,7 +163,7 @@ public final class ReloadingTls implements TlsProvider {
                         SelectorFailureBehavior.NO_ADVERTISE,
                         SelectedListenerFailureBehavior.ACCEPT,
                         ApplicationProtocolNames.HTTP_2));
-        TlsEngine.client(context, config, shown());
+        TlsEngine.client(context, config, currentKeyPair());
         if (verify) {
             context.trustManager(trust(host));
         } else {
@@ -174,7 +174,7 @@ public final class ReloadingTls implements TlsProvider {
 
     /** Returns the common name of this side's current certificate; empty if there is none. */
     String commonName() throws IOException {
-        TlsKeyPair pair = shown();
+        TlsKeyPair pair = currentKeyPair();
         try {
             String name =
                     pair == null ? null : CommonName.of(pair.certificateChain().get(0));
@@ -188,13 +188,13 @@ public final class ReloadingTls implements TlsProvider {
         return new CertificateTrust(trusted::get, revoked::get, allowed, clock, serverName);
     }
 
-    private @Nullable TlsKeyPair shown() {
+    private @Nullable TlsKeyPair currentKeyPair() {
         return identity.get().orElse(null);
     }
 
     @Override
     public @Nullable TlsKeyPair keyPair(String hostname) {
-        return shown();
+        return currentKeyPair();
     }
 
     @Override

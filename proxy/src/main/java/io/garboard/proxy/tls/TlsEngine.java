@@ -86,7 +86,7 @@ public final class TlsEngine {
      *
      * @param listens whether to use a listener's TLS implementation, protocol versions and cipher suites
      */
-    static void prove(TlsKeyPair pair, TlsConfig config, boolean listens) throws IOException {
+    static void verifyKeyPair(TlsKeyPair pair, TlsConfig config, boolean listens) throws IOException {
         List<EmbeddedChannel> ends = List.of(new EmbeddedChannel(), new EmbeddedChannel());
         try {
             SslContextBuilder server =
@@ -96,9 +96,9 @@ public final class TlsEngine {
                     .trustManager(InsecureTrustManagerFactory.INSTANCE);
             var unused = begin(ends.get(0), listens ? server(server, config, pair) : server);
             Future<?> handshake = begin(ends.get(1), listens ? client(client, config, null) : client);
-            boolean moved = true;
-            while (moved && !handshake.isDone()) {
-                moved = deliver(ends.get(1), ends.get(0)) || deliver(ends.get(0), ends.get(1));
+            boolean delivered = true;
+            while (delivered && !handshake.isDone()) {
+                delivered = deliver(ends.get(1), ends.get(0)) || deliver(ends.get(0), ends.get(1));
             }
             if (!handshake.isSuccess()) {
                 throw new SSLException("the handshake did not finish", handshake.cause());

@@ -63,7 +63,7 @@ final class BufferedBytes {
     }
 
     /** Returns whether the buffered responses, without the one just added, have reached twice the limit. */
-    boolean isFullBefore(long addedBytes) {
+    boolean isAtHardLimitWithout(long addedBytes) {
         return (responseBytes.get() - addedBytes) / 2 >= max;
     }
 

@@ -1,7 +1,7 @@
 package io.garboard.proxy.transport;
 
-import io.garboard.core.service.AnswerRoom;
 import io.garboard.core.service.Caller;
+import io.garboard.core.service.ResponseRoom;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelOutboundBuffer;
 import io.netty.util.AttributeKey;
@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * limit waits without delaying others. Confined to the event loop, except for {@link #isFree}, {@link #responseCreated} and
  * {@link #advanceLater}.
  */
-public final class ClientConnection implements AnswerRoom {
+public final class ClientConnection implements ResponseRoom {
 
     private record WaitingRead(boolean isLong, Runnable retry) {}
 
@@ -35,7 +35,7 @@ public final class ClientConnection implements AnswerRoom {
     private static final long SMALL_RESPONSE_BYTES = 4096;
 
     private final Executor eventLoop;
-    private final BufferedBytes all;
+    private final BufferedBytes globalBuffers;
     private final long maxBytes;
     /** Null until attached, and in tests. */
     private volatile @Nullable Channel channel;
@@ -73,11 +73,11 @@ public final class ClientConnection implements AnswerRoom {
     private long reportedResponseBytes;
     private long reportedRequestBytes;
 
-    ClientConnection(Executor eventLoop, BufferedBytes all, long maxBytes) {
+    ClientConnection(Executor eventLoop, BufferedBytes globalBuffers, long maxBytes) {
         this.eventLoop = eventLoop;
-        this.all = all;
+        this.globalBuffers = globalBuffers;
         this.maxBytes = maxBytes;
-        this.uploads = new Uploads(this, all, maxBytes);
+        this.uploads = new Uploads(this, globalBuffers, maxBytes);
     }
 
     void attach(Channel connected) {
@@ -113,7 +113,7 @@ public final class ClientConnection implements AnswerRoom {
     void closed() {
         closed = true;
         closing = true;
-        all.stopWaiting(this);
+        globalBuffers.stopWaiting(this);
         buffersFreed();
     }
 
@@ -194,7 +194,7 @@ public final class ClientConnection implements AnswerRoom {
      */
     public boolean hold(long moreBytes) {
         long sum = requestBytes + moreBytes;
-        if (sum > maxBytes || (sum > LOW_WATER_BYTES && all.isFullOfRequests())) {
+        if (sum > maxBytes || (sum > LOW_WATER_BYTES && globalBuffers.isFullOfRequests())) {
             return false;
         }
         requestBytes = sum;
@@ -220,8 +220,8 @@ public final class ClientConnection implements AnswerRoom {
      * half of the limit, which leaves the rest to other reads.
      */
     public boolean beginReadAhead(int chunkBytes) {
-        boolean fits =
-                Math.max(readAheadBytes, unsentBytes) + chunkBytes <= maxBytes / 2 && !all.isHalfFullOfResponses();
+        boolean fits = Math.max(readAheadBytes, unsentBytes) + chunkBytes <= maxBytes / 2
+                && !globalBuffers.isHalfFullOfResponses();
         readAheadBytes += fits ? chunkBytes : 0;
         return fits;
     }
@@ -233,14 +233,14 @@ public final class ClientConnection implements AnswerRoom {
 
     /** Returns whether the unsent bytes of paused streams make reads wait. Other responses drain by themselves. */
     boolean areReadsHeldUpBy(long pausedBytes) {
-        return all.isFullOfResponses()
+        return globalBuffers.isFullOfResponses()
                 ? pausedBytes >= maxBytes / 4
                 : pausedBytes >= maxBytes && !waitingReads.isEmpty();
     }
 
     /** Returns whether another large request may queue. Even while queued, it can fill its flow-control window. */
     boolean mayBeginUpload() {
-        return !uploads.isAnyWaiting() || !all.isFullOfRequests();
+        return !uploads.isAnyWaiting() || !globalBuffers.isFullOfRequests();
     }
 
     /** Undoes {@link #hold}. */
@@ -257,7 +257,7 @@ public final class ClientConnection implements AnswerRoom {
         try {
             eventLoop.execute(() -> {
                 waitingReads.add(new WaitingRead(isLong, retry));
-                all.waitingReads.incrementAndGet();
+                globalBuffers.waitingReads.incrementAndGet();
                 advance();
             });
         } catch (RejectedExecutionException e) {
@@ -269,8 +269,8 @@ public final class ClientConnection implements AnswerRoom {
 
     private boolean hasRoom(boolean isLong) {
         long waitingBytes = waitingBytes(isLong);
-        return admits(
-                waitingBytes < maxBytes && (!all.isFullOfResponses() || (!isLong && waitingBytes < LOW_WATER_BYTES)));
+        return admits(waitingBytes < maxBytes
+                && (!globalBuffers.isFullOfResponses() || (!isLong && waitingBytes < LOW_WATER_BYTES)));
     }
 
     /** Returns the buffered response bytes that count against a new read. Short reads ignore the largest response. */
@@ -282,14 +282,14 @@ public final class ClientConnection implements AnswerRoom {
     public void responseCreated(long sizeBytes) {
         if (sizeBytes >= SMALL_RESPONSE_BYTES) {
             createdBytes.addAndGet(sizeBytes);
-            all.countResponses(sizeBytes);
+            globalBuffers.countResponses(sizeBytes);
         }
     }
 
     public void responseDequeued(long sizeBytes) {
         if (sizeBytes >= SMALL_RESPONSE_BYTES) {
             createdBytes.addAndGet(-sizeBytes);
-            all.countResponses(-sizeBytes);
+            globalBuffers.countResponses(-sizeBytes);
             advance();
         }
     }
@@ -303,7 +303,7 @@ public final class ClientConnection implements AnswerRoom {
         if (responseBytes < SMALL_RESPONSE_BYTES) {
             return true;
         }
-        return (responseBytes < LOW_WATER_BYTES || !all.isFullBefore(responseBytes))
+        return (responseBytes < LOW_WATER_BYTES || !globalBuffers.isAtHardLimitWithout(responseBytes))
                 && (!ofWrite || unsentBytes + socketQueueBytes(channel) < 2 * maxBytes);
     }
 
@@ -344,11 +344,11 @@ public final class ClientConnection implements AnswerRoom {
         if (isWorthReporting(responses, reportedResponseBytes)) {
             long change = responses - reportedResponseBytes;
             reportedResponseBytes = responses;
-            all.countResponses(change);
+            globalBuffers.countResponses(change);
         }
         long requests = requestBytes + unreadBytes + uploads.waitingBytes();
         if (isWorthReporting(requests, reportedRequestBytes)) {
-            all.countRequests(requests - reportedRequestBytes);
+            globalBuffers.countRequests(requests - reportedRequestBytes);
             reportedRequestBytes = requests;
         }
     }
@@ -375,7 +375,7 @@ public final class ClientConnection implements AnswerRoom {
      * Returns whether significant request memory is held until the client sends more, or reads its responses. Queued
      * and retained requests do not count, because they wait for the member.
      */
-    boolean owesRequests() {
+    boolean hasRequestsWaitingOnClient() {
         long owedBytes = (calls.isEmpty() ? requestBytes - retainedBytes : 0) + (responseBytes() > 0 ? unreadBytes : 0);
         return uploads.isAnyArriving() || owedBytes >= LOW_WATER_BYTES;
     }
@@ -411,13 +411,13 @@ public final class ClientConnection implements AnswerRoom {
 
     private void advanceReads() {
         while (!waitingReads.isEmpty() && hasRoom(waitingReads.element().isLong)) {
-            all.waitingReads.decrementAndGet();
+            globalBuffers.waitingReads.decrementAndGet();
             waitingReads.remove().retry.run();
         }
         // Sending a response or closing calls advance() again. Only the global limit needs a wakeup: other connections
         // may already have taken the memory that was freed.
         if (!closing && !waitingReads.isEmpty() && waitingBytes(waitingReads.element().isLong) < maxBytes) {
-            all.await(this);
+            globalBuffers.await(this);
         }
     }
 }

@@ -57,7 +57,7 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
     private static final long BUSY_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     /** How long a close waits for the final GOAWAY or close_notify to be written. */
-    private static final long FAREWELL_MILLIS = 200;
+    private static final long CLOSE_GRACE_MILLIS = 200;
 
     /**
      * How long the calls of a closed HTTP/1.1 connection stay subject to its limits. Armeria aborts them only one
@@ -66,7 +66,7 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
     private static final long HTTP1_ABORT_MILLIS = 2_000;
 
     /** Accepting pauses when an event loop has more pending tasks than this, which is some milliseconds of work. */
-    private static final int MANY_TASKS = 16;
+    private static final int MAX_PENDING_TASKS = 16;
 
     private static final int ACCEPTOR_PAUSE_MILLIS = 10;
 
@@ -74,7 +74,7 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
     private final Rules rules;
     private final OpenConnections connections;
     private final ClientConnection client;
-    private final Turns turns;
+    private final TimeSliceScheduler scheduler;
     private final PacedReader reader;
     private final StallMonitor stalls;
 
@@ -84,27 +84,27 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
     /** Null until the client is known to speak HTTP/2. Written by the event loop. */
     private volatile @Nullable GoAway goAway;
 
-    private @Nullable SilenceMonitor silence;
+    private @Nullable KeepaliveMonitor keepaliveMonitor;
     private @Nullable BandwidthPings bandwidthPings;
     private @Nullable Future<?> deadline;
     private boolean closing;
-    private boolean heardBefore;
+    private boolean hasRead;
     private boolean unflushed;
     private volatile boolean established;
     private volatile boolean authenticated;
-    private volatile long heardNanos = System.nanoTime();
+    private volatile long lastReadNanos = System.nanoTime();
 
     /** The number of HTTP/1.1 requests whose response is not completely written. Written by the event loop. */
     private volatile int http1Requests;
 
     private ConnectionGuard(Channel channel, Rules rules, OpenConnections connections) {
         this.channel = channel;
-        this.turns = Turns.of(channel.eventLoop());
+        this.scheduler = TimeSliceScheduler.of(channel.eventLoop());
         this.rules = rules;
         this.connections = connections;
         this.client = new ClientConnection(
                 channel.eventLoop(), connections.buffers(), connections.limits().connectionBytes());
-        this.reader = new PacedReader(channel, client, turns);
+        this.reader = new PacedReader(channel, client, scheduler);
         this.stalls = new StallMonitor(channel, client, connections.buffers(), reader, this::close);
     }
 
@@ -151,7 +151,7 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
     private static void paceAcceptor(Channel channel) {
         Channel listener = channel.parent();
         if (channel.eventLoop() instanceof SingleThreadEventExecutor loop
-                && loop.pendingTasks() > MANY_TASKS
+                && loop.pendingTasks() > MAX_PENDING_TASKS
                 && listener.config().isAutoRead()) {
             listener.config().setAutoRead(false);
             var unused = loop.schedule(
@@ -194,8 +194,8 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
         return established;
     }
 
-    long heardNanos() {
-        return heardNanos;
+    long lastReadNanos() {
+        return lastReadNanos;
     }
 
     /**
@@ -205,8 +205,9 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
     boolean isIdle() {
         OpenStreams open = streams;
         boolean isGrpc = open != null && rules.service() != FrameService.NONE;
-        boolean inUse =
-                (open != null && !open.isNone()) || http1Requests > 0 || System.nanoTime() - heardNanos < BUSY_NANOS;
+        boolean inUse = (open != null && !open.hasNoStreams())
+                || http1Requests > 0
+                || System.nanoTime() - lastReadNanos < BUSY_NANOS;
         return !established || !(inUse || isGrpc || authenticated);
     }
 
@@ -225,7 +226,7 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
         ChannelHandlerContext ctx = channel.pipeline().context(this);
         SslHandler tls = channel.pipeline().get(SslHandler.class);
         if (tls != null) {
-            tls.setCloseNotifyFlushTimeoutMillis(FAREWELL_MILLIS);
+            tls.setCloseNotifyFlushTimeoutMillis(CLOSE_GRACE_MILLIS);
         }
         if (goAway != null && !closing && channel.isActive()) {
             goAway.finish();
@@ -262,9 +263,9 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
     }
 
     /** Returns whether any call is open. A call stays open until its response has reached the socket. */
-    boolean isSending() {
+    boolean hasOpenCalls() {
         OpenStreams open = streams;
-        return (open != null && !open.isNone()) || http1Requests > 0;
+        return (open != null && !open.hasNoStreams()) || http1Requests > 0;
     }
 
     /** Schedules a check for a stalled client. Called about once a second. */
@@ -280,9 +281,9 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
 
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object msg) throws Exception {
-        heardNanos = System.nanoTime();
-        if (!heardBefore) {
-            heardBefore = true;
+        lastReadNanos = System.nanoTime();
+        if (!hasRead) {
+            hasRead = true;
             authenticated = hasCertificate();
         }
         if (!(msg instanceof ByteBuf bytes)) {
@@ -315,8 +316,8 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
 
     @Override
     public void channelInactive(ChannelHandlerContext ctx) throws Exception {
-        if (silence != null) {
-            silence.stop();
+        if (keepaliveMonitor != null) {
+            keepaliveMonitor.stop();
         }
         reader.close();
         super.channelInactive(ctx);
@@ -337,7 +338,7 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
         if (streams == null) {
             Http2ConnectionHandler http2 = ctx.pipeline().get(Http2ConnectionHandler.class);
             if (http2 != null) {
-                fit(ctx, http2);
+                installHttp2Hooks(ctx, http2);
                 if (isStopping()) {
                     // This connection was still in its handshake when the others were sent GOAWAY.
                     goAway();
@@ -370,31 +371,33 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
         }
     }
 
-    private void fit(ChannelHandlerContext ctx, Http2ConnectionHandler http2) {
+    private void installHttp2Hooks(ChannelHandlerContext ctx, Http2ConnectionHandler http2) {
         Http2Connection connection = http2.connection();
-        ChannelHandlerContext above = ctx.pipeline().context(http2);
-        OpenStreams open = new OpenStreams(above, http2, rules.maxStreams(), connections);
+        ChannelHandlerContext http2Context = ctx.pipeline().context(http2);
+        OpenStreams open = new OpenStreams(http2Context, http2, rules.maxStreams(), connections);
         connection.addListener(open);
         connection.addListener(new CloseAfterError());
         streams = open;
-        GoAway farewell = new GoAway(above, http2);
-        goAway = farewell;
+        GoAway goAwaySender = new GoAway(http2Context, http2);
+        goAway = goAwaySender;
         bandwidthPings = new BandwidthPings(channel.eventLoop(), () -> {
             if (!closing && channel.isActive()) {
-                var unused = http2.encoder().writePing(above, true, BandwidthPings.PAYLOAD, above.newPromise());
-                above.flush();
+                var unused = http2.encoder()
+                        .writePing(http2Context, true, BandwidthPings.PAYLOAD, http2Context.newPromise());
+                http2Context.flush();
             }
         });
         PingPolicy pings = new PingPolicy(rules.pings());
-        var flow = new ForgivingFlowController(connection.remote().flowController(), new Sent(pings));
+        var flow = new ForgivingFlowController(connection.remote().flowController(), new OutboundAccounting(pings));
         connection.remote().flowController(flow);
         stalls.watch(open, flow);
         Http2FrameListener served =
                 rules.service().serve(http2, channel, http2.decoder().frameListener());
-        http2.decoder().frameListener(new FrameWatch(served, http2, pings, open, farewell, () -> established = true));
+        http2.decoder()
+                .frameListener(new FrameLimiter(served, http2, pings, open, goAwaySender, () -> established = true));
         if (rules.keepalive().intervalMillis() > 0) {
-            silence = new SilenceMonitor(ctx, http2, rules.keepalive(), this::heardNanos, this::close);
-            silence.start();
+            keepaliveMonitor = new KeepaliveMonitor(ctx, http2, rules.keepalive(), this::lastReadNanos, this::close);
+            keepaliveMonitor.start();
         }
     }
 
@@ -423,21 +426,21 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
             client.closing();
         }
         channel.config().setAutoRead(false);
-        closeInTurns(ctx, promise);
+        closeInBatches(ctx, promise);
     }
 
-    private void closeInTurns(ChannelHandlerContext ctx, ChannelPromise promise) {
+    private void closeInBatches(ChannelHandlerContext ctx, ChannelPromise promise) {
         OpenStreams open = streams;
         boolean ended = true;
         try {
-            ended = open == null || !channel.isOpen() || open.endSome();
+            ended = open == null || !channel.isOpen() || open.closeBatch();
         } catch (Http2Exception e) {
             LOG.debug("remaining streams will close with their connection", e);
         }
         if (ended) {
             var unused = ctx.close(promise);
         } else {
-            turns.addFirst(() -> closeInTurns(ctx, promise));
+            scheduler.addFirst(() -> closeInBatches(ctx, promise));
         }
     }
 
@@ -449,15 +452,15 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
         @Override
         public void onGoAwaySent(int lastStreamId, long errorCode, ByteBuf debugData) {
             if (errorCode != Http2Error.NO_ERROR.code()) {
-                var unused = channel.eventLoop().schedule(() -> close(), FAREWELL_MILLIS, TimeUnit.MILLISECONDS);
+                var unused = channel.eventLoop().schedule(() -> close(), CLOSE_GRACE_MILLIS, TimeUnit.MILLISECONDS);
             }
         }
     }
 
-    private final class Sent implements ForgivingFlowController.Outflow {
+    private final class OutboundAccounting implements ForgivingFlowController.WriteObserver {
         private final PingPolicy pings;
 
-        Sent(PingPolicy pings) {
+        OutboundAccounting(PingPolicy pings) {
             this.pings = pings;
         }
 
@@ -469,7 +472,7 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
         }
 
         @Override
-        public void left(int sizeBytes) {
+        public void dequeued(int sizeBytes) {
             stalls.sent(sizeBytes);
             client.unsent(-sizeBytes);
         }

@@ -19,33 +19,33 @@ import java.util.stream.Stream;
 final class ForgivingFlowController implements Http2RemoteFlowController {
 
     /** Observes a connection's flow-controlled writes. A large response is written in several parts. */
-    interface Outflow {
+    interface WriteObserver {
 
         /** Called when bytes are queued for writing. */
         void queued(int sizeBytes);
 
         /** Called when queued bytes have been written, or discarded with their stream. */
-        void left(int sizeBytes);
+        void dequeued(int sizeBytes);
 
         /** Called just before a payload, or a part of one, is written. */
         void writing();
     }
 
     private final Http2RemoteFlowController delegate;
-    private final Outflow sent;
+    private final WriteObserver observer;
 
     /** The queued payloads to reclaim if the client stalls: large ones, and those that exceed their stream's window. */
-    private final Set<Forgiving> held = new LinkedHashSet<>();
+    private final Set<TrackedPayload> held = new LinkedHashSet<>();
 
-    ForgivingFlowController(Http2RemoteFlowController delegate, Outflow sent) {
+    ForgivingFlowController(Http2RemoteFlowController delegate, WriteObserver observer) {
         this.delegate = delegate;
-        this.sent = sent;
+        this.observer = observer;
     }
 
     @Override
     public void addFlowControlled(Http2Stream stream, FlowControlled payload) {
-        sent.queued(payload.size());
-        Forgiving added = new Forgiving(stream, payload);
+        observer.queued(payload.size());
+        TrackedPayload added = new TrackedPayload(stream, payload);
         added.track();
         delegate.addFlowControlled(stream, added);
     }
@@ -68,7 +68,7 @@ final class ForgivingFlowController implements Http2RemoteFlowController {
         return held.stream().filter(each -> each.large).map(each -> each.stream);
     }
 
-    private final class Forgiving implements FlowControlled {
+    private final class TrackedPayload implements FlowControlled {
         private final Http2Stream stream;
         private final FlowControlled payload;
         private boolean tracked;
@@ -78,15 +78,15 @@ final class ForgivingFlowController implements Http2RemoteFlowController {
         /** The bytes still counted as queued. A merge after a failed write makes {@code payload.size()} too low. */
         private int countedBytes;
 
-        Forgiving(Http2Stream stream, FlowControlled payload) {
+        TrackedPayload(Http2Stream stream, FlowControlled payload) {
             this.stream = stream;
             this.payload = payload;
             this.countedBytes = payload.size();
         }
 
-        private void left(int sizeBytes) {
+        private void dequeued(int sizeBytes) {
             countedBytes -= sizeBytes;
-            sent.left(sizeBytes);
+            observer.dequeued(sizeBytes);
         }
 
         private void track() {
@@ -96,7 +96,7 @@ final class ForgivingFlowController implements Http2RemoteFlowController {
             }
         }
 
-        private void forget() {
+        private void untrack() {
             if (tracked) {
                 tracked = !held.remove(this);
             }
@@ -104,8 +104,8 @@ final class ForgivingFlowController implements Http2RemoteFlowController {
 
         @Override
         public void error(ChannelHandlerContext ctx, Throwable cause) {
-            forget();
-            left(countedBytes);
+            untrack();
+            dequeued(countedBytes);
             // Keep the cause: Netty's codec finds the stream error there, and leaves the connection open.
             boolean streamOnly = cause instanceof Http2Exception e && Http2Exception.isStreamError(e);
             payload.error(ctx, streamOnly ? new ClosedStreamException(cause) : cause);
@@ -118,30 +118,30 @@ final class ForgivingFlowController implements Http2RemoteFlowController {
 
         @Override
         public void writeComplete() {
-            forget();
+            untrack();
             payload.writeComplete();
         }
 
         @Override
         public void write(ChannelHandlerContext ctx, int allowedBytes) {
             if (allowedBytes > 0 || payload.size() == 0) {
-                sent.writing();
+                observer.writing();
             }
             payload.write(ctx, allowedBytes);
             int written = countedBytes - payload.size();
             if (written > 0) {
                 blockedChecks = 0;
-                left(written);
+                dequeued(written);
             }
         }
 
         @Override
         public boolean merge(ChannelHandlerContext ctx, FlowControlled next) {
-            if (!(next instanceof Forgiving other) || !payload.merge(ctx, other.payload)) {
+            if (!(next instanceof TrackedPayload other) || !payload.merge(ctx, other.payload)) {
                 return false;
             }
             countedBytes += other.countedBytes;
-            other.forget();
+            other.untrack();
             track();
             return true;
         }

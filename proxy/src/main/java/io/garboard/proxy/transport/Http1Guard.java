@@ -33,10 +33,10 @@ final class Http1Guard extends ChannelDuplexHandler {
     private static final Logger LOG = LoggerFactory.getLogger(Http1Guard.class);
 
     /** The pipelining limit. Health probes and browsers pipeline only a few requests, if any. */
-    private static final int MAX_UNANSWERED = 16;
+    private static final int MAX_OUTSTANDING = 16;
 
     private final ConnectionGuard connection;
-    private int unanswered;
+    private int outstanding;
 
     private Http1Guard(ConnectionGuard connection) {
         this.connection = connection;
@@ -90,7 +90,7 @@ final class Http1Guard extends ChannelDuplexHandler {
             request.headers().remove(HttpHeaderNames.UPGRADE);
             count(1);
         }
-        if (unanswered <= MAX_UNANSWERED) {
+        if (outstanding <= MAX_OUTSTANDING) {
             ctx.fireChannelRead(msg);
             return;
         }
@@ -99,7 +99,7 @@ final class Http1Guard extends ChannelDuplexHandler {
             LOG.warn(
                     "closing connection to {}: more than {} pipelined requests",
                     ctx.channel().remoteAddress(),
-                    MAX_UNANSWERED);
+                    MAX_OUTSTANDING);
             ctx.close().addListener(ChannelFutureListener.FIRE_EXCEPTION_ON_FAILURE);
         }
     }
@@ -111,7 +111,7 @@ final class Http1Guard extends ChannelDuplexHandler {
             // "Connection: close" is HTTP/1.1's equivalent of GOAWAY.
             HttpUtil.setKeepAlive(response, false);
         }
-        if (endsAnswer(msg)) {
+        if (endsResponse(msg)) {
             promise.addListener(written -> count(written.isSuccess() ? -1 : 0));
         }
         super.write(ctx, msg, promise);
@@ -126,13 +126,13 @@ final class Http1Guard extends ChannelDuplexHandler {
     }
 
     private void count(int change) {
-        unanswered += change;
-        connection.http1Requests(unanswered);
+        outstanding += change;
+        connection.http1Requests(outstanding);
     }
 
-    private static boolean endsAnswer(Object msg) {
-        boolean goesOn =
+    private static boolean endsResponse(Object msg) {
+        boolean informational =
                 msg instanceof HttpResponse response && response.status().codeClass() == HttpStatusClass.INFORMATIONAL;
-        return msg instanceof LastHttpContent && !goesOn;
+        return msg instanceof LastHttpContent && !informational;
     }
 }

@@ -27,10 +27,10 @@ public final class OpenConnections {
     private static final Logger LOG = LoggerFactory.getLogger(OpenConnections.class);
 
     /** Headroom in Armeria's own connection limit, for evicted connections that are still closing. */
-    private static final int LEAVING = 64;
+    private static final int CLOSING_HEADROOM = 64;
 
     /** Finding idle connections takes a full scan, so up to 1/16 of all connections are evicted at once. */
-    private static final int EVICTED_PART = 16;
+    private static final int EVICTION_DIVISOR = 16;
 
     private static final long POLL_MILLIS = 10;
 
@@ -43,7 +43,7 @@ public final class OpenConnections {
     /** How long a shutdown waits for clients to acknowledge GOAWAY. A frozen client never does. */
     private static final long ACKNOWLEDGE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-    private static final int FEW = 64;
+    private static final int HEAP_EXEMPT_CONNECTIONS = 64;
     private static final int RESERVED_PER_SOURCE = 8;
 
     /** The heap used by one connection, measured with mutual TLS and one watch stream. */
@@ -95,10 +95,11 @@ public final class OpenConnections {
     /** Makes the server register its connections with this object, and enforce {@code rules} on each. */
     public void configure(ServerBuilder server, ConnectionGuard.Rules rules) {
         ArmeriaPipeline armeria = new ArmeriaPipeline();
-        server.maxNumConnections(limits.maxConnections() + LEAVING).childChannelPipelineCustomizer(pipeline -> {
-            SocketOptions.keepAlive(pipeline.channel());
-            ConnectionGuard.install(pipeline, armeria, rules, this);
-        });
+        server.maxNumConnections(limits.maxConnections() + CLOSING_HEADROOM)
+                .childChannelPipelineCustomizer(pipeline -> {
+                    SocketOptions.keepAlive(pipeline.channel());
+                    ConnectionGuard.install(pipeline, armeria, rules, this);
+                });
     }
 
     public void addListeningSocket(Channel socket) {
@@ -133,7 +134,7 @@ public final class OpenConnections {
             return;
         }
         boolean mayMakeRoom = true;
-        while (mayMakeRoom && isOverLimit() && !isReserved(connection)) {
+        while (mayMakeRoom && isOverLimit() && !mayUseReserve(connection)) {
             reachedLimit = Math.min(limits.maxConnections(), open.size() - 1);
             // This may take several rounds, if other event loops evict the same connections.
             mayMakeRoom = makeRoom(connection);
@@ -144,14 +145,14 @@ public final class OpenConnections {
     /** A few connections are exempt from the heap budget, so that streams and watchers cannot lock out all clients. */
     private boolean isOverLimit() {
         return open.size() > limits.maxConnections()
-                || (!limits.explicit() && open.size() > FEW && !heap.admitsClient());
+                || (!limits.explicit() && open.size() > HEAP_EXEMPT_CONNECTIONS && !heap.admitsClient());
     }
 
     /**
      * Returns whether the connection may use the heap's reserve. Only a host with few connections to that port may, so
      * that an operator can still connect.
      */
-    private boolean isReserved(ConnectionGuard newest) {
+    private boolean mayUseReserve(ConnectionGuard newest) {
         return open.size() <= limits.maxConnections()
                 && heap.admitsWatcher()
                 && open.stream()
@@ -166,10 +167,10 @@ public final class OpenConnections {
     }
 
     /** A copy of a connection's sort keys, which could otherwise change during the sort. */
-    private record Idle(ConnectionGuard connection, boolean established, long heardNanos) {
+    private record Idle(ConnectionGuard connection, boolean established, long lastReadNanos) {
 
         static Idle of(ConnectionGuard connection) {
-            return new Idle(connection, connection.isEstablished(), connection.heardNanos());
+            return new Idle(connection, connection.isEstablished(), connection.lastReadNanos());
         }
     }
 
@@ -179,8 +180,8 @@ public final class OpenConnections {
                 .filter(connection -> connection != newest && connection.isIdle())
                 .map(Idle::of)
                 .sorted(Comparator.comparing(Idle::established)
-                        .thenComparing(Idle::heardNanos, (a, b) -> Long.signum(a - b)))
-                .limit(Math.max(1, open.size() / EVICTED_PART))
+                        .thenComparing(Idle::lastReadNanos, (a, b) -> Long.signum(a - b)))
+                .limit(Math.max(1, open.size() / EVICTION_DIVISOR))
                 .toList();
         if (idle.isEmpty()) {
             refused.incrementAndGet();
@@ -215,10 +216,10 @@ public final class OpenConnections {
         streams.addAndGet(change);
     }
 
-    /** Returns whether the global stream limit is reached, and {@code ofOne} exceeds a connection's fair share. */
-    boolean isTooManyStreams(int ofOne) {
+    /** Returns whether the global stream limit is reached, and {@code streamCount} exceeds a connection's fair share. */
+    boolean isTooManyStreams(int streamCount) {
         int max = heap.admitsClient() ? limits.allStreams() : Math.min(limits.allStreams(), streams.get());
-        return streams.get() >= max && ofOne > max / Math.max(1, open.size());
+        return streams.get() >= max && streamCount > max / Math.max(1, open.size());
     }
 
     /** Reclaims memory from stalled clients if others need it. Call about once a second. */
@@ -258,7 +259,7 @@ public final class OpenConnections {
             boolean expectsCalls = System.nanoTime() - stoppingNanos < ACKNOWLEDGE_NANOS
                     && open.stream().anyMatch(ConnectionGuard::expectsCalls);
             List<ConnectionGuard> sending =
-                    open.stream().filter(ConnectionGuard::isSending).toList();
+                    open.stream().filter(ConnectionGuard::hasOpenCalls).toList();
             wereSending.addAll(sending);
             wereSending.retainAll(open);
             long nowNanos = System.nanoTime();

@@ -13,32 +13,32 @@ import java.util.List;
 
 /**
  * Tracks the streams of one HTTP/2 connection: checks the stream limits, counts unread bytes, and closes streams in
- * batches. Confined to an event loop, except for {@link #isNone}.
+ * batches. Confined to an event loop, except for {@link #hasNoStreams}.
  */
 final class OpenStreams extends Http2ConnectionAdapter {
 
     /** The global stream count is updated in steps of this size. This many streams are exempt from the global limit. */
-    private static final int FEW = 64;
+    private static final int FEW_STREAMS = 64;
 
-    private static final int ENDED_A_TURN = 64;
+    private static final int CLOSE_BATCH_SIZE = 64;
 
     private final ChannelHandlerContext ctx;
     private final Http2ConnectionHandler http2;
     private final Http2Connection connection;
     private final int max;
-    private final OpenConnections all;
-    /** The stream count last reported to {@link #all}. */
+    private final OpenConnections connections;
+    /** The stream count last reported to {@link #connections}. */
     private int reported;
 
     private volatile boolean any;
 
     /** @param ctx the HTTP/2 handler's context */
-    OpenStreams(ChannelHandlerContext ctx, Http2ConnectionHandler http2, int max, OpenConnections all) {
+    OpenStreams(ChannelHandlerContext ctx, Http2ConnectionHandler http2, int max, OpenConnections connections) {
         this.ctx = ctx;
         this.http2 = http2;
         this.connection = http2.connection();
         this.max = max;
-        this.all = all;
+        this.connections = connections;
     }
 
     @Override
@@ -60,28 +60,28 @@ final class OpenStreams extends Http2ConnectionAdapter {
     private void report() {
         int open = connection.numActiveStreams();
         int change = open - reported;
-        if (change >= FEW || change <= -FEW || (open == 0 && change != 0)) {
+        if (change >= FEW_STREAMS || change <= -FEW_STREAMS || (open == 0 && change != 0)) {
             reported = open;
-            all.addStreams(change);
+            connections.addStreams(change);
         }
     }
 
-    boolean isNone() {
+    boolean hasNoStreams() {
         return !any;
     }
 
     boolean isTooMany() {
         int open = connection.numActiveStreams();
-        return open > max || (open > FEW && all.isTooManyStreams(open));
+        return open > max || (open > FEW_STREAMS && connections.isTooManyStreams(open));
     }
 
     /**
      * Returns the received bytes that open streams have not consumed, or 0 if the connection's count is below
-     * {@code muchBytes}. That count is only an upper bound, because it includes cancelled streams.
+     * {@code thresholdBytes}. That count is only an upper bound, because it includes cancelled streams.
      */
-    long unreadBytes(long muchBytes) {
+    long unreadBytes(long thresholdBytes) {
         Http2LocalFlowController flow = connection.local().flowController();
-        if (flow.unconsumedBytes(connection.connectionStream()) < muchBytes) {
+        if (flow.unconsumedBytes(connection.connectionStream()) < thresholdBytes) {
             return 0;
         }
         long[] sum = new long[1];
@@ -101,11 +101,11 @@ final class OpenStreams extends Http2ConnectionAdapter {
      *
      * @return true if no stream was left to close
      */
-    boolean endSome() throws Http2Exception {
-        List<Http2Stream> streams = new ArrayList<>(ENDED_A_TURN);
+    boolean closeBatch() throws Http2Exception {
+        List<Http2Stream> streams = new ArrayList<>(CLOSE_BATCH_SIZE);
         connection.forEachActiveStream(stream -> {
             streams.add(stream);
-            return streams.size() < ENDED_A_TURN;
+            return streams.size() < CLOSE_BATCH_SIZE;
         });
         for (Http2Stream stream : streams) {
             end(stream);

@@ -14,21 +14,21 @@ import java.util.concurrent.TimeUnit;
 final class PacedReader {
 
     /** The delay between reads of a backlogged connection, which limits it to several hundred requests a second. */
-    private static final long AHEAD_TURN_MILLIS = 10;
+    private static final long BACKLOG_DELAY_MILLIS = 10;
 
     private final Channel channel;
     private final ClientConnection client;
-    private final Turns turns;
+    private final TimeSliceScheduler scheduler;
     private final StreamPace pace = new StreamPace();
     /** The received bytes that have not been passed down the pipeline yet. */
     private final Deque<ByteBuf> unread = new ArrayDeque<>(2);
 
     private boolean closed;
 
-    PacedReader(Channel channel, ClientConnection client, Turns turns) {
+    PacedReader(Channel channel, ClientConnection client, TimeSliceScheduler scheduler) {
         this.channel = channel;
         this.client = client;
-        this.turns = turns;
+        this.scheduler = scheduler;
     }
 
     /** Takes ownership of {@code bytes}. */
@@ -50,7 +50,7 @@ final class PacedReader {
         if (client.isBacklogged()) {
             return 0;
         }
-        return turns.isAnyWaiting() ? StreamPace.FEW_REQUESTS : StreamPace.REQUESTS_A_TURN;
+        return scheduler.isAnyWaiting() ? StreamPace.REDUCED_REQUESTS_PER_TURN : StreamPace.REQUESTS_PER_TURN;
     }
 
     /** Passes on as many bytes as this turn allows. If some remain, buffers them and returns false. */
@@ -66,20 +66,20 @@ final class PacedReader {
         return false;
     }
 
-    private void readOn(ChannelHandlerContext ctx) {
+    private void resumeReading(ChannelHandlerContext ctx) {
         if (closed) {
             return;
         }
-        pace.nextTurn(client.isBacklogged() ? StreamPace.FEW_REQUESTS : StreamPace.REQUESTS_A_TURN);
-        boolean goesOn = true;
-        while (goesOn && !unread.isEmpty()) {
-            goesOn = readTurn(ctx, unread.remove());
+        pace.nextTurn(client.isBacklogged() ? StreamPace.REDUCED_REQUESTS_PER_TURN : StreamPace.REQUESTS_PER_TURN);
+        boolean withinBudget = true;
+        while (withinBudget && !unread.isEmpty()) {
+            withinBudget = readTurn(ctx, unread.remove());
         }
         ctx.fireChannelReadComplete();
         if (closed) {
             return;
         }
-        if (goesOn) {
+        if (withinBudget) {
             channel.config().setAutoRead(true);
         } else {
             readLater(ctx);
@@ -89,14 +89,15 @@ final class PacedReader {
     /** Schedules the next read. A backlogged client is only slowed, since it may send a cancel or a window update. */
     private void readLater(ChannelHandlerContext ctx) {
         if (client.isBacklogged()) {
-            var unused = channel.eventLoop().schedule(() -> readOn(ctx), AHEAD_TURN_MILLIS, TimeUnit.MILLISECONDS);
+            var unused =
+                    channel.eventLoop().schedule(() -> resumeReading(ctx), BACKLOG_DELAY_MILLIS, TimeUnit.MILLISECONDS);
         } else {
-            turns.add(() -> readOn(ctx));
+            scheduler.add(() -> resumeReading(ctx));
         }
     }
 
     /** Returns whether reading from the socket is paused because received bytes are still buffered. */
-    boolean isHoldingBack() {
+    boolean isPaused() {
         return !unread.isEmpty();
     }
 

@@ -29,7 +29,7 @@ final class StallMonitor {
 
     private final Channel channel;
     private final ClientConnection client;
-    private final BufferedBytes all;
+    private final BufferedBytes globalBuffers;
     private final PacedReader reader;
     private final Runnable close;
 
@@ -42,10 +42,11 @@ final class StallMonitor {
     private int unreadChecks;
     private int unfinishedChecks;
 
-    StallMonitor(Channel channel, ClientConnection client, BufferedBytes all, PacedReader reader, Runnable close) {
+    StallMonitor(
+            Channel channel, ClientConnection client, BufferedBytes globalBuffers, PacedReader reader, Runnable close) {
         this.channel = channel;
         this.client = client;
-        this.all = all;
+        this.globalBuffers = globalBuffers;
         this.reader = reader;
         this.close = close;
     }
@@ -72,17 +73,18 @@ final class StallMonitor {
         }
         checkedNanos = nowNanos;
         client.unread(streams == null ? 0 : streams.unreadBytes(STALLED_BYTES));
-        if (!reader.isHoldingBack() || ClientConnection.hasSocketBacklog(channel)) {
+        if (!reader.isPaused() || ClientConnection.hasSocketBacklog(channel)) {
             unreadChecks = sentBytes < STALLED_BYTES && client.responseBytes() >= STALLED_BYTES ? unreadChecks + 1 : 0;
-            unfinishedChecks = receivedBytes < STALLED_BYTES && client.owesRequests() ? unfinishedChecks + 1 : 0;
-            relieve(stopping);
+            unfinishedChecks =
+                    receivedBytes < STALLED_BYTES && client.hasRequestsWaitingOnClient() ? unfinishedChecks + 1 : 0;
+            reclaimMemory(stopping);
         }
         // Clear the counters last, because the bytes that a stream reset discards count as sent.
         sentBytes = 0;
         receivedBytes = 0;
     }
 
-    private void relieve(boolean stopping) {
+    private void reclaimMemory(boolean stopping) {
         long heldBytes = client.heldBytes();
         int ended = resetResponses();
         if (client.uploads.keepsOthersWaiting() && unfinishedChecks >= CHECKS_TO_RESET) {
@@ -95,11 +97,11 @@ final class StallMonitor {
                     channel.remoteAddress(),
                     heldBytes);
         }
-        boolean needsRequests = stopping || all.isFullOfRequests();
+        boolean needsRequests = stopping || globalBuffers.isFullOfRequests();
         // Unread responses also hold up the client's queued requests.
-        boolean needsResponses = needsRequests || all.isFullOfResponses();
+        boolean needsResponses = needsRequests || globalBuffers.isFullOfResponses();
         if ((needsResponses && unreadChecks >= CHECKS_TO_CLOSE && client.responseBytes() >= STALLED_BYTES)
-                || (needsRequests && unfinishedChecks >= CHECKS_TO_CLOSE && client.owesRequests())) {
+                || (needsRequests && unfinishedChecks >= CHECKS_TO_CLOSE && client.hasRequestsWaitingOnClient())) {
             LOG.warn(
                     "closing connection to stalled client {}: {} bytes are buffered",
                     channel.remoteAddress(),
@@ -117,7 +119,7 @@ final class StallMonitor {
         // Paused streams and watches get the longer timeout: a slow reader may take seconds to refill its window.
         Map<Http2Stream, Long> paused = responses.blockedFor(CHECKS_TO_CLOSE);
         int ended = 0;
-        if (all.isFullOfResponses()) {
+        if (globalBuffers.isFullOfResponses()) {
             List<Http2Stream> stalled = responses
                     .withLargePayload()
                     .filter(stream -> paused.containsKey(stream)

@@ -15,10 +15,10 @@ import java.nio.charset.StandardCharsets;
 final class StreamPace {
 
     /** How many requests a connection may start before it yields. A small write request takes about 20 µs. */
-    static final int REQUESTS_A_TURN = 64;
+    static final int REQUESTS_PER_TURN = 64;
 
     /** The reduced number of requests per turn, used while other connections wait or this one is backlogged. */
-    static final int FEW_REQUESTS = 8;
+    static final int REDUCED_REQUESTS_PER_TURN = 8;
 
     private static final byte[] PREFACE = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
     private static final int FRAME_HEADER_BYTES = 9;
@@ -26,17 +26,17 @@ final class StreamPace {
     private static final byte HEADERS = 1;
 
     private int prefaceSeen;
-    private boolean isOther;
+    private boolean notHttp2;
     /** The number of bytes of the current frame's header that have been parsed. */
     private int headerSeen;
 
     private int length;
     private int payloadLeft;
     /** The number of requests that may still be read before yielding to other connections. */
-    private int requestsLeft = REQUESTS_A_TURN;
+    private int requestsLeft = REQUESTS_PER_TURN;
 
-    void nextTurn(int mostRequests) {
-        requestsLeft = mostRequests;
+    void nextTurn(int maxRequests) {
+        requestsLeft = maxRequests;
     }
 
     /** Returns how many of the readable bytes may be processed now. Those bytes must not be passed in again. */
@@ -44,9 +44,9 @@ final class StreamPace {
         int start = bytes.readerIndex();
         int end = bytes.writerIndex();
         int at = start;
-        while (at < end && !isOther) {
+        while (at < end && !notHttp2) {
             if (prefaceSeen < PREFACE.length) {
-                isOther = bytes.getByte(at++) != PREFACE[prefaceSeen++];
+                notHttp2 = bytes.getByte(at++) != PREFACE[prefaceSeen++];
             } else if (payloadLeft > 0) {
                 int skipped = Math.min(payloadLeft, end - at);
                 payloadLeft -= skipped;

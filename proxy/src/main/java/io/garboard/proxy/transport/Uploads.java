@@ -31,7 +31,7 @@ public final class Uploads {
     private static final long ADMITTED_BYTES_MAX = 12 << 20;
 
     private final ClientConnection connection;
-    private final BufferedBytes all;
+    private final BufferedBytes globalBuffers;
     private final long admittedBytesMax;
     private final long waitingMax;
     private final Set<Upload> waiting = new LinkedHashSet<>();
@@ -43,9 +43,9 @@ public final class Uploads {
     /** Whether one waiting request has filled its window quickly, which marks the whole connection as fast. */
     private boolean fast;
 
-    Uploads(ClientConnection connection, BufferedBytes all, long connectionBytes) {
+    Uploads(ClientConnection connection, BufferedBytes globalBuffers, long connectionBytes) {
         this.connection = connection;
-        this.all = all;
+        this.globalBuffers = globalBuffers;
         this.admittedBytesMax = Math.min(ADMITTED_BYTES_MAX, connectionBytes);
         this.waitingMax = Math.max(1, 2 * (connectionBytes / SMALL_BYTES));
     }
@@ -67,7 +67,7 @@ public final class Uploads {
         private @Nullable Reservations memory;
 
         /** Whether the whole request arrived while it was waiting for memory, so that it cannot stall. */
-        private boolean whole;
+        private boolean fullyReceived;
 
         Upload(int sizeBytes, Sender sender) {
             this.sizeBytes = sizeBytes;
@@ -86,9 +86,9 @@ public final class Uploads {
 
         /** Records that {@code bytes} of the request have arrived in {@code nanos}, while it waits for memory. */
         void received(long bytes, long nanos) {
-            whole = bytes >= sizeBytes;
+            fullyReceived = bytes >= sizeBytes;
             boolean filledQuickly = bytes >= Math.min(sizeBytes, WINDOW_BYTES) && nanos <= FAST_NANOS;
-            if ((whole || filledQuickly) && waiting.contains(this)) {
+            if ((fullyReceived || filledQuickly) && waiting.contains(this)) {
                 fast |= filledQuickly;
                 advance();
             }
@@ -137,8 +137,8 @@ public final class Uploads {
      */
     boolean keepsOthersWaiting() {
         long before = admissionsSeen;
-        admissionsSeen = all.uploads.admissions();
-        return admissionsSeen == before && isAnyArriving() && all.uploads.keepsOthersWaiting(connection);
+        admissionsSeen = globalBuffers.uploads.admissions();
+        return admissionsSeen == before && isAnyArriving() && globalBuffers.uploads.keepsOthersWaiting(connection);
     }
 
     /** Ends the partly received calls, and the queued ones, which would stall next. Returns how many were ended. */
@@ -156,7 +156,7 @@ public final class Uploads {
                 leaveQueues();
                 break;
             }
-            next.memory = reserve(next.sizeBytes, fast || next.whole);
+            next.memory = reserve(next.sizeBytes, fast || next.fullyReceived);
             if (next.memory == null) {
                 break;
             }
@@ -170,20 +170,20 @@ public final class Uploads {
         connection.report();
     }
 
-    private @Nullable Reservations reserve(int sizeBytes, boolean mayPass) {
-        if (all.uploads.tryTake(connection, sizeBytes)) {
-            return all.uploads;
+    private @Nullable Reservations reserve(int sizeBytes, boolean mayUseFastBudget) {
+        if (globalBuffers.uploads.tryTake(connection, sizeBytes)) {
+            return globalBuffers.uploads;
         }
-        if (!mayPass) {
+        if (!mayUseFastBudget) {
             // A cancelled request may have left this connection in the fast queue, where it would block others.
-            all.fastUploads.leave(connection);
+            globalBuffers.fastUploads.leave(connection);
             return null;
         }
-        return all.fastUploads.tryTake(connection, sizeBytes) ? all.fastUploads : null;
+        return globalBuffers.fastUploads.tryTake(connection, sizeBytes) ? globalBuffers.fastUploads : null;
     }
 
     private void leaveQueues() {
-        all.uploads.leave(connection);
-        all.fastUploads.leave(connection);
+        globalBuffers.uploads.leave(connection);
+        globalBuffers.fastUploads.leave(connection);
     }
 }

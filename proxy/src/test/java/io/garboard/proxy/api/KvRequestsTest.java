@@ -27,7 +27,7 @@ class KvRequestsTest {
     }
 
     @Test
-    void doesNotSeeThatADeleteFromAKeyOnHoldsAPut() {
+    void acceptsPutWithinOpenEndedDeleteRange() {
         assertThat(check(put("b"), delete("a", "\0"))).isNull();
         assertThat(check(put("b"), delete("\0", "\0"))).isNull();
     }

@@ -22,7 +22,7 @@ final class WrittenKeysTest {
 
     /** Random transactions, beside a check that compares each key with each range. */
     @Test
-    void findsWhatComparingAllWithAllFinds() {
+    void overlapDetectionMatchesPairwiseComparison() {
         int refused = 0;
         for (long seed = 0; seed < 20_000; seed++) {
             List<RequestOp> branch = branch(new SplittableRandom(seed), 2);

@@ -11,7 +11,7 @@ class BcryptPasswordsTest {
     private final BcryptPasswords passwords = new BcryptPasswords(4);
 
     @Test
-    void knowsAPasswordByItsHash() {
+    void verifiesPasswordAgainstItsHash() {
         byte[] hash = passwords.hash("pässword");
         assertThat(new String(hash, StandardCharsets.US_ASCII)).startsWith("$2a$04$");
         assertThat(passwords.matches("pässword", hash)).isTrue();

@@ -70,7 +70,7 @@ class JwtTokensTest {
     /** Members share the keys, or some have the public one alone. */
     @ParameterizedTest
     @ValueSource(strings = {"RS256", "RS512", "PS384", "ES256", "ES384", "ES512", "EdDSA"})
-    void whoHasThePublicKeyKnowsWhoseATokenIs(String method) throws Exception {
+    void publicKeyVerifiesTokensButCannotSign(String method) throws Exception {
         KeyPair pair = pair(method);
         Path publicKey = pem("public", "PUBLIC KEY", pair.getPublic().getEncoded());
         Path privateKey = pem("private", "PRIVATE KEY", pair.getPrivate().getEncoded());

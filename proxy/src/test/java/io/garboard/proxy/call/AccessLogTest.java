@@ -48,7 +48,7 @@ class AccessLogTest {
                 .map(line -> line.getKeyValuePairs().toString())
                 .filter(line -> line.contains("flooder") || line.contains("notLogged=\"80\""))
                 .toList();
-        assertThat(fields).hasSize(AccessLog.FAILURES_A_WINDOW + 2).noneMatch(line -> line.contains("top-secret"));
-        assertThat(fields.get(AccessLog.FAILURES_A_WINDOW)).contains("target=\"new\"", "client=\"10.0.0.1:1\"");
+        assertThat(fields).hasSize(AccessLog.FAILURES_PER_WINDOW + 2).noneMatch(line -> line.contains("top-secret"));
+        assertThat(fields.get(AccessLog.FAILURES_PER_WINDOW)).contains("target=\"new\"", "client=\"10.0.0.1:1\"");
     }
 }

@@ -19,8 +19,8 @@ import io.garboard.etcd.rpc.PutResponse;
 import io.garboard.proxy.fake.FakeMember;
 import io.garboard.proxy.metrics.GrpcMetrics;
 import io.garboard.proxy.metrics.MetricsRegistry;
+import io.garboard.proxy.transport.ChunkedResponse;
 import io.garboard.proxy.transport.ClientConnection;
-import io.garboard.proxy.transport.PiecewiseResponse;
 import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.Status;
@@ -70,7 +70,7 @@ public final class RandomCalls {
         return (Methods.Method<PutRequest, PutResponse>) Objects.requireNonNull(methods.find("etcdserverpb.KV/Put"));
     }
 
-    static HttpCall.Start start(LibraryStream stream, long timeoutNanos, ByteBufAllocator allocator) {
+    static HttpCall.Start start(ArmeriaStream stream, long timeoutNanos, ByteBufAllocator allocator) {
         ClientConnection connection = connection();
         return new HttpCall.Start(stream, timeoutNanos, connection, connection.caller(), LOOP, allocator);
     }
@@ -98,14 +98,14 @@ public final class RandomCalls {
         }
 
         @Override
-        public void end(PiecewiseResponse response, Status status) {
+        public void end(ChunkedResponse response, Status status) {
             response.begin(headers());
             response.end();
         }
     }
 
-    static LibraryStream stream(HttpRequest request, boolean hasOneMessage) {
-        return new LibraryStream(request, new PlainResponse(), hasOneMessage, connection(), LOOP);
+    static ArmeriaStream stream(HttpRequest request, boolean hasOneMessage) {
+        return new ArmeriaStream(request, new PlainResponse(), hasOneMessage, connection(), LOOP);
     }
 
     /** Runs so many seeds, or {@code -Dseed} alone. */
@@ -163,7 +163,7 @@ public final class RandomCalls {
                 exchange = new Recorder(opening);
                 return exchange;
             });
-            LibraryStream stream = stream(request, false);
+            ArmeriaStream stream = stream(request, false);
             call = framing.call(put(methods), start(stream, random.nextInt(10) == 0 ? 0 : Long.MAX_VALUE, allocator));
             response = stream.response();
         }

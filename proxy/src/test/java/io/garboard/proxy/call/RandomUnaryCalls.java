@@ -11,7 +11,7 @@ import com.linecorp.armeria.common.HttpRequestWriter;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.RequestHeaders;
 import io.garboard.core.error.EtcdError;
-import io.garboard.core.row.AnswerBuffer;
+import io.garboard.core.row.ResponseBuffer;
 import io.garboard.core.service.RequestContext;
 import io.garboard.etcd.rpc.KVGrpc;
 import io.garboard.etcd.rpc.PutRequest;
@@ -86,7 +86,7 @@ public final class RandomUnaryCalls {
             Methods methods = new Methods(calls, METRICS);
             methods.<PutRequest, PutResponse>unary(KVGrpc.getPutMethod(), this::handle);
             long timeoutNanos = random.nextInt(10) == 0 ? random.nextInt(100_000) : Long.MAX_VALUE;
-            LibraryStream stream = RandomCalls.stream(request, true);
+            ArmeriaStream stream = RandomCalls.stream(request, true);
             call = framing.call(RandomCalls.put(methods), RandomCalls.start(stream, timeoutNanos, allocator));
             response = stream.response();
         }
@@ -117,7 +117,7 @@ public final class RandomUnaryCalls {
         }
 
         private void answer(UnaryHandler.Reply<PutResponse> reply) {
-            AnswerBuffer buffer = random.nextBoolean() ? reply.buffer() : null;
+            ResponseBuffer buffer = random.nextBoolean() ? reply.buffer() : null;
             if (buffer != null && random.nextInt(4) > 0) {
                 buffer.room(10).put(new byte[10]);
             }

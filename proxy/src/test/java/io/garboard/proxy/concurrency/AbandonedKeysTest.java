@@ -57,7 +57,7 @@ final class AbandonedKeysTest {
     }
 
     @Test
-    void whatCannotBeDeletedHoldsUpNothing() {
+    void permanentDeleteFailureDoesNotBlockOtherKeys() {
         member.txnFailure = EtcdError.CORRUPT;
         abandon(1_200);
         member.settle();
@@ -67,7 +67,7 @@ final class AbandonedKeysTest {
 
     /** For whoever has put it last: the others have nothing to delete any more. */
     @Test
-    void aKeyIsWaitingOnce() {
+    void keyAbandonedRepeatedlyIsQueuedOnce() {
         member.txnFailure = EtcdError.NO_LEADER;
         abandon(1_000);
         member.txnFailure = null;

@@ -68,7 +68,7 @@ final class ElectionTest {
     }
 
     @Test
-    void theLeaderIsToldByWhichKey() {
+    void campaignReturnsTheLeaderKey() {
         CampaignResponse elected = campaign(1, "a").response();
         assertThat(elected.getLeader())
                 .isEqualTo(LeaderKey.newBuilder()
@@ -104,7 +104,7 @@ final class ElectionTest {
     }
 
     @Test
-    void aCandidateWhoComesAgainBringsANewValue() {
+    void repeatedCampaignUpdatesTheValue() {
         campaign(1, "a");
         TestCall<CampaignResponse> again = campaign(1, "b");
         assertThat(again.response().getLeader().getRev()).isEqualTo(2);
@@ -123,7 +123,7 @@ final class ElectionTest {
     }
 
     @Test
-    void whatIsMissingIsSaid() {
+    void missingLeaderOrLeaderFieldIsReported() {
         assertFailed(leader(), "election: no leader");
         assertFailed(
                 scene.call(ElectionGrpc.getProclaimMethod(), ProclaimRequest.getDefaultInstance()),
@@ -151,7 +151,7 @@ final class ElectionTest {
     }
 
     @Test
-    void anObserverWhoTakesNothingFindsThePresentLeader() {
+    void slowObserverSkipsToTheCurrentLeader() {
         TestCall<LeaderResponse> observer = scene.observe();
         observer.ready = false;
         LeaderKey first = campaign(1, "a").response().getLeader();

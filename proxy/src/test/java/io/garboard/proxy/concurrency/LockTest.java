@@ -82,7 +82,7 @@ final class LockTest {
 
     /** Who goes from the middle is not taken for the owner who goes. */
     @Test
-    void whoeverWaitsForOneThatGivesUpWaitsForTheOneBefore() {
+    void waiterKeepsWaitingForOwnerWhenItsPredecessorCancels() {
         lock(1);
         TestCall<LockResponse> second = lock(2);
         TestCall<LockResponse> third = lock(3);
@@ -95,7 +95,7 @@ final class LockTest {
     }
 
     @Test
-    void theOwnerGetsItAgain() {
+    void ownerCanReacquireTheLock() {
         lock(1);
         lock(2);
         TestCall<LockResponse> again = lock(1);
@@ -146,7 +146,7 @@ final class LockTest {
     }
 
     @Test
-    void whoseLeaseEndsIsToldSo() {
+    void waiterWithExpiredLeaseGetsSessionExpired() {
         lock(1);
         TestCall<LockResponse> call = lock(2);
         member.expire(2);
@@ -170,7 +170,7 @@ final class LockTest {
     }
 
     @Test
-    void whoWaitsOutlivesAMissingLeader() {
+    void waiterSurvivesLeaderLoss() {
         lock(1);
         TestCall<LockResponse> call = lock(2);
         member.readFailure = EtcdError.TIMEOUT;
@@ -192,7 +192,7 @@ final class LockTest {
 
     /** The watch begins where the history is gone already. */
     @Test
-    void whoseWatchIsCanceledByACompactionLooksAgain() {
+    void waiterRechecksAfterCompactionCancelsItsWatch() {
         lock(1);
         TestCall<LockResponse> call = scene.lock(2);
         while (member.openWatches == 0) {
@@ -209,7 +209,7 @@ final class LockTest {
 
     /** A connection may have a thousand calls under way. */
     @Test
-    void whoWaitsIsNotUnderWay() {
+    void waitersDoNotCountAsInFlightCalls() {
         lock(1);
         List<TestCall<LockResponse>> waiting = new ArrayList<>();
         for (int i = 0; i < 1_500; i++) {
@@ -227,7 +227,7 @@ final class LockTest {
     }
 
     @Test
-    void theStopOfTheMemberWaitsForNobodyWhoWaits() {
+    void drainFailsWaitersInsteadOfAwaitingThem() {
         lock(1);
         TestCall<LockResponse> call = lock(2);
         CompletableFuture<Void> drained = scene.calls.drain();

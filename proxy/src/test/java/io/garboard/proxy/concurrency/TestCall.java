@@ -2,7 +2,7 @@ package io.garboard.proxy.concurrency;
 
 import com.google.protobuf.Message;
 import com.google.protobuf.MessageLite;
-import io.garboard.core.row.AnswerBuffer;
+import io.garboard.core.row.ResponseBuffer;
 import io.garboard.core.service.Caller;
 import io.garboard.proxy.call.Exchange;
 import io.garboard.proxy.call.Methods.Method;
@@ -106,12 +106,12 @@ final class TestCall<O extends MessageLite> implements Exchange.Transport<O> {
     }
 
     @Override
-    public @Nullable AnswerBuffer newBuffer() {
+    public @Nullable ResponseBuffer newBuffer() {
         return null;
     }
 
     @Override
-    public int send(O response, @Nullable AnswerBuffer rows) {
+    public int send(O response, @Nullable ResponseBuffer rows) {
         responses.add(response);
         return response.getSerializedSize();
     }
@@ -122,7 +122,7 @@ final class TestCall<O extends MessageLite> implements Exchange.Transport<O> {
     }
 
     @Override
-    public long sizeBytes(O response, @Nullable AnswerBuffer rows) {
+    public long sizeBytes(O response, @Nullable ResponseBuffer rows) {
         return response.getSerializedSize();
     }
 

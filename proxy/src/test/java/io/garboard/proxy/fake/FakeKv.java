@@ -2,7 +2,7 @@ package io.garboard.proxy.fake;
 
 import com.google.protobuf.ByteString;
 import io.garboard.core.error.EtcdError;
-import io.garboard.core.row.AnswerBuffer;
+import io.garboard.core.row.ResponseBuffer;
 import io.garboard.core.service.CopyMark;
 import io.garboard.core.service.KvService;
 import io.garboard.core.service.RequestContext;
@@ -123,7 +123,7 @@ public final class FakeKv implements KvService {
     public void range(
             RequestContext context,
             RangeRequest request,
-            AnswerBuffer buffer,
+            ResponseBuffer buffer,
             ResponseCallback<RangeResponse> callback) {
         if (!usesBuffer) {
             range(context, request, callback);

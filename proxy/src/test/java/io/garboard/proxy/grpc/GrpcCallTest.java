@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 final class GrpcCallTest implements RandomCalls.Framing {
 
     @Test
-    void anExchangeIsToldWhatItIsOwed() throws Exception {
+    void randomCallsHonorTheExchangeContract() throws Exception {
         RandomCalls.run(this, 3_000);
     }
 
@@ -40,7 +40,7 @@ final class GrpcCallTest implements RandomCalls.Framing {
     @Override
     public HttpCall<PutRequest, PutResponse> call(Method<PutRequest, PutResponse> method, HttpCall.Start start) {
         MessageReader reader = new MessageReader(start.allocator(), RandomCalls.MAX_BYTES, null);
-        return new GrpcCall<>(method, start, reader, new PiecePool());
+        return new GrpcCall<>(method, start, reader, new DirectBufferPool());
     }
 
     @Override

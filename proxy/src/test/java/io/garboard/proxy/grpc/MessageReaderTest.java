@@ -108,7 +108,7 @@ final class MessageReaderTest {
     }
 
     @Test
-    void whatIsAnnouncedTakesNoMemoryBeforeItComes() {
+    void declaredLengthAllocatesNoMemoryBeforeDataArrives() {
         MessageReader reader = new MessageReader(allocator, MAX_BYTES, null);
         add(reader, framed(0, MAX_BYTES, new byte[1]));
         add(reader, new byte[1]);
@@ -123,7 +123,7 @@ final class MessageReaderTest {
 
     /** Java's reader of gzip goes one level deeper for each of them, and there can be more than a stack has room for. */
     @Test
-    void gzipInManyPiecesDoesNotEndTheThread() throws IOException {
+    void manyConcatenatedGzipStreamsDoNotKillTheThread() throws IOException {
         byte[] empty = gzip(new byte[0]);
         ByteArrayOutputStream many = new ByteArrayOutputStream();
         while (many.size() + empty.length < MAX_BYTES) {
@@ -151,7 +151,7 @@ final class MessageReaderTest {
     }
 
     @Test
-    void oneAboveTheLimitIsRefusedBeforeItIsHere() {
+    void oversizedMessageIsRefusedBeforeItsBodyArrives() {
         MessageReader reader = new MessageReader(allocator, MAX_BYTES, null);
         add(reader, framed(0, new byte[3]));
         add(reader, new byte[] {0, 0, 0x1e, (byte) 0x84});
@@ -179,7 +179,7 @@ final class MessageReaderTest {
     }
 
     @Test
-    void whatDoesNotDecompressIsRefused() throws Exception {
+    void corruptOrOversizedGzipIsRefused() throws Exception {
         byte[] zipped = gzip(new byte[100]);
         assertThat(problem(framed(1, new byte[40])).getCode()).isEqualTo(Status.Code.INTERNAL);
         assertThat(problem(framed(1, Arrays.copyOf(zipped, zipped.length - 4))).getDescription())

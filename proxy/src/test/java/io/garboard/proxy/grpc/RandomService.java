@@ -2,7 +2,7 @@ package io.garboard.proxy.grpc;
 
 import com.google.protobuf.ByteString;
 import io.garboard.core.error.EtcdError;
-import io.garboard.core.row.AnswerBuffer;
+import io.garboard.core.row.ResponseBuffer;
 import io.garboard.core.service.RequestContext;
 import io.garboard.etcd.mvcc.KeyValue;
 import io.garboard.etcd.rpc.KVGrpc;
@@ -146,7 +146,7 @@ final class RandomService {
     }
 
     private void answer(Unanswered call) {
-        AnswerBuffer rows = random.nextBoolean() ? call.reply.buffer() : null;
+        ResponseBuffer rows = random.nextBoolean() ? call.reply.buffer() : null;
         if (rows != null && random.nextBoolean()) {
             byte[] row = row().toByteArray();
             rows.room(row.length).put(row);

@@ -26,7 +26,7 @@ final class SharedCallTest {
     }
 
     @Test
-    void who_comes_while_a_call_is_made_shares_the_next_one() {
+    void callersArrivingDuringACallShareTheNextOne() {
         CompletableFuture<String> first = shared.get();
         CompletableFuture<String> second = shared.get();
         CompletableFuture<String> third = shared.get();
@@ -43,7 +43,7 @@ final class SharedCallTest {
     }
 
     @Test
-    void a_call_that_nobody_waits_for_is_not_made() {
+    void callWithoutWaitersIsSkipped() {
         CompletableFuture<String> first = shared.get();
         CompletableFuture<String> cancelled = shared.get();
         CompletableFuture<String> timedOut = shared.get();
@@ -58,7 +58,7 @@ final class SharedCallTest {
     }
 
     @Test
-    void a_pause_lies_between_two_calls_although_nobody_waits() {
+    void pauseBetweenCallsAppliesEvenWithoutWaiters() {
         assertThat(shared.get()).isNotDone();
         calls.get(0).complete("");
         assertThat(shared.get()).isNotDone();
@@ -78,7 +78,7 @@ final class SharedCallTest {
     }
 
     @Test
-    void so_is_one_that_throws() {
+    void callThatThrowsDoesNotBlockLaterCalls() {
         SharedCall<String> broken = new SharedCall<>(
                 () -> {
                     throw new IllegalStateException("broken");

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 final class JsonCallTest implements RandomCalls.Framing {
 
     @Test
-    void anExchangeIsToldWhatItIsOwed() throws Exception {
+    void randomCallsHonorTheExchangeContract() throws Exception {
         RandomCalls.run(this, 1_500);
     }
 

@@ -114,14 +114,14 @@ final class JsonMessagesTest {
     private static Methods methods() {
         GrpcMetrics metrics = new GrpcMetrics(new MetricsRegistry().meters(), false);
         return new Methods(new ActiveCalls(new FakeMember(), metrics, 0), metrics)
-                .rest(KVGrpc.getServiceDescriptor())
-                .rest(WatchGrpc.getServiceDescriptor())
-                .rest(LeaseGrpc.getServiceDescriptor())
-                .rest(ClusterGrpc.getServiceDescriptor())
-                .rest(MaintenanceGrpc.getServiceDescriptor())
-                .rest(AuthGrpc.getServiceDescriptor())
-                .rest(LockGrpc.getServiceDescriptor())
-                .rest(ElectionGrpc.getServiceDescriptor());
+                .bindUnimplemented(KVGrpc.getServiceDescriptor())
+                .bindUnimplemented(WatchGrpc.getServiceDescriptor())
+                .bindUnimplemented(LeaseGrpc.getServiceDescriptor())
+                .bindUnimplemented(ClusterGrpc.getServiceDescriptor())
+                .bindUnimplemented(MaintenanceGrpc.getServiceDescriptor())
+                .bindUnimplemented(AuthGrpc.getServiceDescriptor())
+                .bindUnimplemented(LockGrpc.getServiceDescriptor())
+                .bindUnimplemented(ElectionGrpc.getServiceDescriptor());
     }
 
     /** A server-side view of a response, if there is one, is written as the response itself. */
@@ -148,7 +148,7 @@ final class JsonMessagesTest {
                 "\"nope\":[{\"limit\":8},\"]\"],\"limit\":7",
                 "\"LIMIT\":8,\"limit\":7"
             })
-    void thisIsALimitOfSeven(String field) throws Exception {
+    void lenientJsonSpellingsParseToTheSameLimit(String field) throws Exception {
         assertThat(range(field))
                 .isEqualTo(RangeRequest.newBuilder()
                         .setKey(ByteString.copyFromUtf8("a"))
@@ -207,12 +207,12 @@ final class JsonMessagesTest {
                 "\"limit\":NaN",
                 "\"limit\":07"
             })
-    void thisIsRefused(String field) {
+    void invalidFieldIsRefused(String field) {
         assertThatThrownBy(() -> range(field)).isInstanceOf(InvalidProtocolBufferException.class);
     }
 
     @Test
-    void anErrorSaysWhereAndNotWhat() {
+    void errorGivesLocationWithoutQuotingContent() {
         assertThatThrownBy(() -> range("\"range_end\":\"secret\u0000\"")).hasMessage("proto: syntax error (line 1:34)");
         assertThatThrownBy(() -> range("\"range_end\":\"secret!\""))
                 .hasMessage("proto: (line 1:27): invalid value for bytes field range_end");

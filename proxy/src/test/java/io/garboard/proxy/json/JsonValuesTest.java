@@ -63,7 +63,7 @@ final class JsonValuesTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"x{}", "]{}", "}{}", "\"a\"{}", "5"})
-    void whatCannotBeAValueIsNotWaitedFor(String body) {
+    void invalidFirstByteIsEmittedWithoutWaitingForMore(String body) {
         JsonValues values = new JsonValues(allocator);
         values.add(Unpooled.copiedBuffer(body, StandardCharsets.UTF_8));
         ByteBuf value = values.next();

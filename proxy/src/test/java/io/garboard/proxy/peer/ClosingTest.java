@@ -56,7 +56,7 @@ class ClosingTest {
     }
 
     @Test
-    void whoAsksByHostNameLeavesNothingBehind() throws Exception {
+    void memberLookupByHostNameClosesWithoutLoggedErrors() throws Exception {
         try (TestPeer peer = new TestPeer(1)) {
             for (int i = 0; i < TIMES; i++) {
                 new RemoteMembers(null).ask(List.of(peer.url().replace("127.0.0.1", "localhost")), 60_000);

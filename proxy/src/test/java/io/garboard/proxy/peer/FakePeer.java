@@ -1,7 +1,7 @@
 package io.garboard.proxy.peer;
 
 import io.garboard.core.cluster.ClusterMember;
-import io.garboard.core.membership.HistoryOrigin;
+import io.garboard.core.membership.ClusterOrigin;
 import io.garboard.core.peer.PeerAddress;
 import io.garboard.core.peer.PeerCallback;
 import io.garboard.core.peer.PeerHandler;
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 final class FakePeer implements PeerHandler {
 
     /** Answers a call; the default says its version. */
-    interface Answer {
+    interface Response {
         void to(PeerRequest request, PeerCallback callback);
     }
 
@@ -43,12 +43,12 @@ final class FakePeer implements PeerHandler {
     final Set<Long> startedIds = ConcurrentHashMap.newKeySet();
     final BlockingQueue<Long> lostHistoryBy = new LinkedBlockingQueue<>();
     volatile boolean hasHistory = true;
-    volatile HistoryOrigin origin = HistoryOrigin.UNKNOWN;
+    volatile ClusterOrigin origin = ClusterOrigin.UNKNOWN;
     volatile @Nullable PeerProgress progress;
     volatile List<ClusterMember> members = List.of();
     final BlockingQueue<PeerAddress> introduced = new LinkedBlockingQueue<>();
     volatile Offer offer = header -> null;
-    volatile Answer answer = (request, callback) -> callback.answer(PeerResponse.newBuilder()
+    volatile Response answer = (request, callback) -> callback.pending(PeerResponse.newBuilder()
             .setVersion(PeerVersionResponse.newBuilder().setServer("3.7.0"))
             .build());
 
@@ -72,7 +72,7 @@ final class FakePeer implements PeerHandler {
     }
 
     @Override
-    public void exited(long memberId) {
+    public void reportPeerExited(long memberId) {
         exited.add(memberId);
     }
 
@@ -82,7 +82,7 @@ final class FakePeer implements PeerHandler {
     }
 
     @Override
-    public void called(long fromMemberId, PeerRequest request, PeerCallback callback) {
+    public void handleRequest(long fromMemberId, PeerRequest request, PeerCallback callback) {
         answer.to(request, callback);
     }
 
@@ -92,7 +92,7 @@ final class FakePeer implements PeerHandler {
     }
 
     @Override
-    public void introduced(PeerAddress caller) {
+    public void peerConnected(PeerAddress caller) {
         introduced.add(caller);
     }
 
@@ -107,7 +107,7 @@ final class FakePeer implements PeerHandler {
     }
 
     @Override
-    public boolean hasHistory() {
+    public boolean hasLeaderEntry() {
         return hasHistory;
     }
 
@@ -117,12 +117,12 @@ final class FakePeer implements PeerHandler {
     }
 
     @Override
-    public void lostHistory(long byMemberId) {
+    public void reportDataLost(long byMemberId) {
         lostHistoryBy.add(byMemberId);
     }
 
     @Override
-    public HistoryOrigin origin() {
+    public ClusterOrigin origin() {
         return origin;
     }
 

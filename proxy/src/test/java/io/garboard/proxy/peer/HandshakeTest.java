@@ -9,7 +9,7 @@ import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.RequestHeaders;
 import com.linecorp.armeria.common.RequestHeadersBuilder;
 import io.garboard.core.cluster.ClusterMember;
-import io.garboard.core.membership.HistoryOrigin;
+import io.garboard.core.membership.ClusterOrigin;
 import io.garboard.core.peer.PeerAddress;
 import io.garboard.core.peer.PeerDirectory.RemoteCluster;
 import io.garboard.core.peer.PeerProgress;
@@ -73,7 +73,7 @@ class HandshakeTest {
     }
 
     @Test
-    void aRemovedMemberIsToldToStop() throws InterruptedException {
+    void removedMemberIsNotifiedAndRefused() throws InterruptedException {
         try (TestPeer one = new TestPeer(1)) {
             one.knows(two);
             one.awaitActive(2);
@@ -98,7 +98,7 @@ class HandshakeTest {
     }
 
     @Test
-    void aMemberThatLostItsHistoryIsToldToStop() throws InterruptedException {
+    void memberThatLostItsHistoryIsNotifiedAndRefused() throws InterruptedException {
         try (TestPeer one = new TestPeer(1)) {
             one.handler.hasHistory = false;
             two.handler.startedIds.add(1L);
@@ -109,7 +109,7 @@ class HandshakeTest {
     }
 
     @Test
-    void aMemberThatLostItsHistoryIsToldNothing() throws InterruptedException {
+    void memberThatLostItsHistoryReceivesNoRaftMessages() throws InterruptedException {
         try (TestPeer one = new TestPeer(1)) {
             one.handler.hasHistory = false;
             two.handler.startedIds.add(1L);
@@ -124,7 +124,7 @@ class HandshakeTest {
 
     @Test
     void aMemberOfAnotherHistoryIsRefused() {
-        two.handler.origin = new HistoryOrigin(1, 2);
+        two.handler.origin = new ClusterOrigin(1, 2);
 
         refused(headers -> headers.set(PeerProtocol.ORIGIN, "1-3"), HttpStatus.PRECONDITION_FAILED, "origin mismatch");
     }
@@ -133,27 +133,27 @@ class HandshakeTest {
     @ValueSource(booleans = {false, true})
     void aStreamEndsWhenEitherSideLearnsOfAnotherHistory(boolean callerKnowsFirst) throws InterruptedException {
         try (TestPeer one = new TestPeer(1)) {
-            (callerKnowsFirst ? one : two).handler.origin = new HistoryOrigin(0, 1);
+            (callerKnowsFirst ? one : two).handler.origin = new ClusterOrigin(0, 1);
             one.knows(two);
             one.awaitActive(2);
 
-            (callerKnowsFirst ? two : one).handler.origin = new HistoryOrigin(0, 2);
+            (callerKnowsFirst ? two : one).handler.origin = new ClusterOrigin(0, 2);
 
             assertThat(FakePeer.next(one.handler.unreachable)).isEqualTo(2);
         }
     }
 
     @Test
-    void whoeverAsksLearnsTheProgress() throws IOException {
+    void memberLookupReturnsPeerProgress() throws IOException {
         two.handler.progress =
-                new PeerProgress(-2, new HistoryOrigin(3, -4), 5, new RaftPosition(8, new LogPosition(6, 7)));
+                new PeerProgress(-2, new ClusterOrigin(3, -4), 5, new RaftPosition(8, new LogPosition(6, 7)));
 
         assertThat(new RemoteMembers(null).ask(List.of(two.url()), 60_000).progress())
                 .isEqualTo(two.handler.progress);
     }
 
     @Test
-    void aCallerSaysWhereToAnswerIt() throws InterruptedException {
+    void callerAnnouncesItsPeerUrls() throws InterruptedException {
         try (TestPeer one = new TestPeer(1)) {
             one.handler.members = List.of(new ClusterMember(1, "a", List.of(one.url()), List.of(), false));
             one.knows(two);
@@ -177,7 +177,7 @@ class HandshakeTest {
     }
 
     @Test
-    void whoeverAsksLearnsTheMembersAndTheVersion() throws IOException {
+    void peerEndpointsServeMembersAndVersion() throws IOException {
         List<ClusterMember> members = List.of(
                 new ClusterMember(2, "b", List.of("http://h:1"), List.of("http://h:2"), false),
                 new ClusterMember(-3, "", List.of("http://h:3"), List.of(), true));
@@ -195,7 +195,7 @@ class HandshakeTest {
     }
 
     @Test
-    void nobodyAnsweringIsSaidOfEach() {
+    void failedMemberLookupReportsEveryUrl() {
         Assertions.assertThatThrownBy(
                         () -> new RemoteMembers(null).ask(List.of("http://127.0.0.1:1", "nonsense"), 60_000))
                 .isInstanceOf(IOException.class)

@@ -83,7 +83,7 @@ class HostileBytesTest {
     }
 
     @Test
-    void probesAreToldFromMessages() throws MalformedMessageException {
+    void probesAreDistinguishedFromMessages() throws MalformedMessageException {
         Collected sink = new Collected();
         FrameReader reader = reader(sink);
         reader.add(FrameWriter.probe(PooledByteBufAllocator.DEFAULT, -5));
@@ -91,7 +91,7 @@ class HostileBytesTest {
     }
 
     @Test
-    void aLengthThatCannotBeIsRefusedBeforeAnythingIsKept() {
+    void invalidLengthIsRefusedBeforeBuffering() {
         for (int length : new int[] {0, -1, MAX_FRAME + 1, Integer.MIN_VALUE}) {
             ByteBuf buffer = Unpooled.buffer().writeInt(length).writeByte(3);
             assertThatThrownBy(() -> reader(new Collected()).add(buffer)).isInstanceOf(MalformedMessageException.class);
@@ -100,7 +100,7 @@ class HostileBytesTest {
     }
 
     @Test
-    void noBytesDoMoreThanEndTheLine() {
+    void arbitraryBytesAtWorstCloseTheConnection() {
         SplittableRandom random = new SplittableRandom(SEED);
         byte[] good = frames(List.of(PeerMessagesTest.append(1, 2, 5, 3, 50), new HeartbeatRequest(1, 2, 3, 4, 5)));
         int refused = 0;

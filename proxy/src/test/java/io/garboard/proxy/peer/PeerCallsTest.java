@@ -40,7 +40,7 @@ class PeerCallsTest {
         final CompletableFuture<PeerFailure> failure = new CompletableFuture<>();
 
         @Override
-        public void answer(PeerResponse answer) {
+        public void pending(PeerResponse answer) {
             response.complete(answer);
         }
 
@@ -66,9 +66,9 @@ class PeerCallsTest {
     }
 
     @Test
-    void manyCallsEachGetTheirAnswer() throws Exception {
+    void concurrentCallsEachGetTheirOwnResponse() throws Exception {
         two.handler.answer = (request, callback) ->
-                callback.answer(renewed(request.getLeaseRenew().getId() + 1));
+                callback.pending(renewed(request.getLeaseRenew().getId() + 1));
         connect();
         List<Outcome> outcomes = new ArrayList<>();
         for (int i = 0; i < 500; i++) {
@@ -80,13 +80,13 @@ class PeerCallsTest {
     }
 
     @Test
-    void nobodyThereIsUnreachable() {
+    void callToAbsentPeerFailsAsUnreachable() {
         assertThat(call(1, LONG_MILLIS).failure.join()).isEqualTo(PeerFailure.UNREACHABLE);
         assertThat(PeerFailure.UNREACHABLE.isNotExecuted()).isTrue();
     }
 
     @Test
-    void anAnswerThatDoesNotComeTimesOut() {
+    void callWithoutResponseTimesOut() {
         two.handler.answer = (request, callback) -> {};
         connect();
         PeerFailure failure = PeerFailure.UNREACHABLE;
@@ -99,7 +99,7 @@ class PeerCallsTest {
     }
 
     @Test
-    void aLineThatBreaksLeavesTheOutcomeOpen() throws Exception {
+    void brokenConnectionLeavesOutcomeUnknown() throws Exception {
         CountDownLatch asked = new CountDownLatch(1);
         two.handler.answer = (request, callback) -> asked.countDown();
         connect();
@@ -117,7 +117,7 @@ class PeerCallsTest {
     }
 
     @Test
-    void onlySoManyAreUnderWay() {
+    void inFlightCallsAreBounded() {
         try (TestPeer bounded = new TestPeer(
                 3, config -> TestPeer.withLimits(config, new PeerConfig.Limits(10, 1 << 20, 1 << 20, 1 << 20, 2)))) {
             two.handler.answer = (request, callback) -> {};

@@ -64,7 +64,7 @@ class PeerMessagesTest {
     }
 
     @Test
-    void thoseOfAStreamComeInOrder() throws InterruptedException {
+    void messagesOfOneStreamArriveInOrder() throws InterruptedException {
         connect();
         List<Message> sent = new ArrayList<>();
         for (int i = 0; i < 2_000; i++) {
@@ -94,7 +94,7 @@ class PeerMessagesTest {
 
     /** What is for several members is sorted out, and what is for nobody is said so. */
     @Test
-    void eachGetsItsOwn() throws InterruptedException {
+    void messagesAreRoutedToTheirRecipients() throws InterruptedException {
         try (TestPeer three = new TestPeer(3)) {
             one.knows(two, three);
             one.awaitActive(2);
@@ -181,7 +181,7 @@ class PeerMessagesTest {
     }
 
     @Test
-    void whatIsSentBeforeTheStartOrAfterTheEndGoesNowhere() {
+    void messagesSentAfterCloseAreDropped() {
         two.close();
         two.network.send(List.of(new HeartbeatRequest(2, 1, 3, 4, 5)));
         assertThat(two.network.activeSinceNanos(1)).isZero();

@@ -113,7 +113,7 @@ class PeerSnapshotsTest {
         }
 
         @Override
-        public void broken(String reason) {
+        public void abort(String reason) {
             breaks.add(reason);
         }
     }
@@ -162,7 +162,7 @@ class PeerSnapshotsTest {
     }
 
     @Test
-    void afterABreakItGoesOnWhereItWas() throws Exception {
+    void interruptedTransferResumes() throws Exception {
         receiver.failAt = 2 << 20;
         assertThat(send()).contains("the disk is full");
         assertThat(FakePeer.next(receiver.breaks)).contains("the disk is full");
@@ -177,7 +177,7 @@ class PeerSnapshotsTest {
 
     /** The end of the stream is there while the last piece is still being stored. */
     @Test
-    void itIsDeliveredOnlyWhenItsLastByteIsStored() throws Exception {
+    void snapshotIsDeliveredOnlyAfterItsLastByteIsStored() throws Exception {
         receiver.pauseAt = SIZE_BYTES;
         CompletableFuture<String> outcome = begin();
         receiver.paused.get(60, TimeUnit.SECONDS);
@@ -188,14 +188,14 @@ class PeerSnapshotsTest {
     }
 
     @Test
-    void aDamagedOneIsNotDelivered() throws Exception {
+    void corruptSnapshotIsNotDelivered() throws Exception {
         receiver.damage = "the checksum is wrong";
         assertThat(send()).contains("the checksum is wrong");
         assertThat(FakePeer.next(receiver.breaks)).contains("the checksum is wrong");
     }
 
     @Test
-    void oneThatIsNotWantedIsDeclined() throws Exception {
+    void unwantedSnapshotIsDeclined() throws Exception {
         two.handler.offer = header -> null;
         assertThat(send()).contains("not wanted");
     }
@@ -217,7 +217,7 @@ class PeerSnapshotsTest {
     }
 
     @Test
-    void aReceiverThatGoesAwayEndsIt() throws Exception {
+    void transferEndsWhenReceiverDisconnects() throws Exception {
         receiver.pauseAt = 1 << 20;
         CompletableFuture<String> outcome = begin();
         receiver.paused.get(60, TimeUnit.SECONDS);

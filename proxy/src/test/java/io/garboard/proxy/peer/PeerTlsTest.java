@@ -158,7 +158,7 @@ class PeerTlsTest {
     }
 
     @Test
-    void aServerThatIsSomebodyElseIsNotTrusted() throws Exception {
+    void serverWithWrongHostNameIsNotTrusted() throws Exception {
         TestPeer one = peer(1, files("one", OLD.issue("a", HERE), OLD));
         TestPeer two = peer(2, files("two", OLD.issue("b", "10.9.8.7"), OLD));
         assertThat(failure(one, two)).contains(HERE);
@@ -203,7 +203,7 @@ class PeerTlsTest {
     }
 
     @Test
-    void aCertificateIsOnlyTakenFromWhereItBelongs() throws Exception {
+    void clientCertificateMustMatchTheCallersAddress() throws Exception {
         PeerTlsConfig strict = files("two", OLD.issue("b", HERE), OLD);
         TestPeer two = peer(2, strict);
         TestPeer elsewhere = peer(1, files("one", OLD.issue("a", "10.9.8.7"), OLD));
@@ -215,7 +215,7 @@ class PeerTlsTest {
     }
 
     @Test
-    void aCertificateOfItsOwnIsShownToOthers() throws Exception {
+    void separateClientCertificateIsPresentedToPeers() throws Exception {
         PeerTlsConfig server = files("one", NEW.issue("a", HERE), OLD);
         TestAuthority.writePair(OLD.issue("client"), file("client.crt"), file("client.key"));
         TestPeer one = peer(
@@ -263,7 +263,7 @@ class PeerTlsTest {
     }
 
     @Test
-    void generatedCertificatesAreTakenUnseen() throws Exception {
+    void generatedCertificatesAreAcceptedWithoutVerification() throws Exception {
         List<TestPeer> generated = new ArrayList<>();
         for (long id = 1; id <= 2; id++) {
             TlsConfig own = SelfSigned.findOrCreate(

@@ -43,7 +43,7 @@ class SlowPeerTest {
 
     /** What waits is bounded, what does not fit is dropped and said so, and the other member notices nothing. */
     @Test
-    void aSlowMemberCostsABoundedQueueAndNobodyElseAnything() throws InterruptedException {
+    void slowPeerHasBoundedQueueAndDelaysNoOtherPeer() throws InterruptedException {
         try (TestPeer one = sender(TestPeer.TIMING)) {
             line.stall();
             // More than all the buffers on the way can hold.

@@ -124,11 +124,11 @@ final class TestPeer implements AutoCloseable {
     }
 
     void knows(PeerAddress... others) {
-        network.members(List.of(others));
+        network.setPeers(List.of(others));
     }
 
     void knows(TestPeer... others) {
-        network.members(Stream.of(others).map(TestPeer::address).toList());
+        network.setPeers(Stream.of(others).map(TestPeer::address).toList());
     }
 
     void awaitActive(long other) {

@@ -31,12 +31,12 @@ class CommonNameTest {
                 "OU=x+CN=with another+C=de   | with another",
                 "O=nobody                    | "
             })
-    void theLastOneCounts(String subject, String name) throws CertificateException {
+    void lastCommonNameIsUsed(String subject, String name) throws CertificateException {
         assertThat(CommonName.of(certificate(subject))).isEqualTo(name);
     }
 
     @Test
-    void rulesGoByItToo() throws CertificateException {
+    void allowedNameRulesUseTheLastCommonName() throws CertificateException {
         X509Certificate two = certificate("CN=last,CN=first");
         new AllowedNames(List.of("last"), List.of()).check(two);
         assertThatThrownBy(() -> new AllowedNames(List.of("first"), List.of()).check(two))

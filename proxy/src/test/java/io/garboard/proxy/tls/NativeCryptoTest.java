@@ -188,7 +188,7 @@ class NativeCryptoTest {
                 .addExtension(Extension.basicConstraints, true, new BasicConstraints(false))
                 .sign(keys("EC", new ECGenParameterSpec("secp256r1")).getPrivate());
         TlsConfig config = TlsConfig.of(Path.of("cert"), Path.of("key"));
-        assertThatCode(() -> TlsEngine.prove(TlsKeyPair.of(pair.getPrivate(), parse(der)), config, true))
+        assertThatCode(() -> TlsEngine.verifyKeyPair(TlsKeyPair.of(pair.getPrivate(), parse(der)), config, true))
                 .doesNotThrowAnyException();
     }
 

@@ -193,7 +193,7 @@ class ResumedSessionTest {
     }
 
     @Test
-    void aBadReloadIsReportedUntilItIsMended() throws Exception {
+    void failedReloadIsReportedUntilFixed() throws Exception {
         ReloadingTls tls = load(true, now::get);
         MeterRegistry meters = new SimpleMeterRegistry();
         tls.register(meters, "client");

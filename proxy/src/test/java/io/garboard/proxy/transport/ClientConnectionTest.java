@@ -87,7 +87,7 @@ final class ClientConnectionTest {
     }
 
     @Test
-    void whatWaitsForItsTurnIsBounded() {
+    void queuedRequestBytesAreBounded() {
         for (int i = 0; i < MAX_CALLS; i++) {
             assertThat(new Call().submit(0)).isTrue();
         }
@@ -96,7 +96,7 @@ final class ClientConnectionTest {
     }
 
     @Test
-    void answersThatAreNotTakenHoldUpReadsUntilTheyAre() {
+    void unreadResponsesBlockReadsUntilConsumed() {
         List<String> reads = new ArrayList<>();
         answer(ONE_BYTES / 2);
         answer(ONE_BYTES / 2);
@@ -133,7 +133,7 @@ final class ClientConnectionTest {
 
     /** Looking for room again and again would keep the event loop from the end that it waits for. */
     @Test
-    void whileItClosesWhoeverWaitsIsLeftAloneUntilItsEnd() {
+    void waitingReadsOfClosingConnectionResumeOnlyOnceItIsClosed() {
         List<String> reads = new ArrayList<>();
         connection.closing();
         assertThat(connection.isFree(false, () -> reads.add("one"))).isFalse();
@@ -146,7 +146,7 @@ final class ClientConnectionTest {
 
     /** One long answer on a slow line holds up no other call; many do. */
     @Test
-    void shortReadsGoOnBesideTheLongestAnswer() {
+    void smallReadsProceedBesideTheLargestResponse() {
         answer(3 * ONE_BYTES);
         assertThat(connection.isFree(false, () -> {})).isTrue();
         answer(ONE_BYTES);
@@ -161,7 +161,7 @@ final class ClientConnectionTest {
 
     /** Who has next to nothing waiting is served all the same, but for what may be long. */
     @Test
-    void whereAllTogetherHoldTooMuchLongReadsWaitForThem() {
+    void largeReadsWaitWhileTheSharedBufferLimitIsExceeded() {
         List<ClientConnection> greedy = new ArrayList<>();
         for (int i = 0; i < 4; i++) {
             greedy.add(connection());
@@ -185,7 +185,7 @@ final class ClientConnectionTest {
      */
     @ParameterizedTest
     @ValueSource(ints = {1, 2})
-    void whoeverWaitsForTheOthersIsServedInTheEnd(int threads) throws Exception {
+    void readsWaitingForSharedBuffersAreEventuallyServed(int threads) throws Exception {
         int clients = 16;
         int reads = 1_000;
         CountDownLatch served = new CountDownLatch(clients * reads);

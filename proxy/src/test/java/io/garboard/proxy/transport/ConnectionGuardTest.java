@@ -32,7 +32,7 @@ final class ConnectionGuardTest {
      * more. That takes an exact number of bytes in front of the socket, so it is the marks that are looked at.
      */
     @Test
-    void whatWaitsInFrontOfTheSocketHasNoMarks() {
+    void writeBufferHighWaterMarkIsDisabled() {
         CompletableFuture<Channel> channel = new CompletableFuture<>();
         ServerBuilder builder = Server.builder()
                 .http(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
@@ -61,7 +61,7 @@ final class ConnectionGuardTest {
 
     /** Not even many flushes bring one forward, since HTTP/2's handler flushes in the middle of its work. */
     @Test
-    void nothingLeavesBeforeTheEventLoopIsThroughWithItsTask() {
+    void flushIsDeferredUntilTheEventLoopTaskEnds() {
         SequentialChannel channel = new SequentialChannel(UnpooledByteBufAllocator.DEFAULT);
         Http2ConnectionHandler http2 = new Http2ConnectionHandlerBuilder()
                 .server(true)

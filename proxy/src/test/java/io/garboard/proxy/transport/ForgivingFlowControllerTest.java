@@ -100,14 +100,14 @@ final class ForgivingFlowControllerTest {
         }
     }
 
-    private final class Counter implements ForgivingFlowController.Outflow {
+    private final class Counter implements ForgivingFlowController.WriteObserver {
         @Override
         public void queued(int sizeBytes) {
             unsentBytes += sizeBytes;
         }
 
         @Override
-        public void left(int sizeBytes) {
+        public void dequeued(int sizeBytes) {
             unsentBytes -= sizeBytes;
         }
 

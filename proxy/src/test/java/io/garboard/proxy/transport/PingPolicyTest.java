@@ -27,7 +27,7 @@ final class PingPolicyTest {
     }
 
     @Test
-    void dataInBetweenForgives() {
+    void sendingDataResetsPingStrikes() {
         for (int i = 0; i < 100; i++) {
             policy.sentData();
             assertThat(policy.isTooMany(i, true)).isFalse();

@@ -25,7 +25,7 @@ final class RejectionsTest {
     }
 
     @Test
-    void probesAndAPassingScannerAreNothing() {
+    void probesAndBriefScansAreNotReported() {
         fail(100, 1, new ClosedChannelException());
         fail(100, 1, new NotSslRecordException());
         fail(100, 0, new SSLHandshakeException("no cipher suites in common"));

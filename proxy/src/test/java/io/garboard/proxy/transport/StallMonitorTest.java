@@ -17,7 +17,11 @@ final class StallMonitorTest {
     private boolean closed;
     private boolean stopping;
     private final StallMonitor monitor = new StallMonitor(
-            channel, client, all, new PacedReader(channel, client, Turns.of(channel.eventLoop())), () -> closed = true);
+            channel,
+            client,
+            all,
+            new PacedReader(channel, client, TimeSliceScheduler.of(channel.eventLoop())),
+            () -> closed = true);
     private long nowNanos = System.nanoTime();
 
     private void pass(int seconds, int bytesPerSecond) {
@@ -68,7 +72,7 @@ final class StallMonitorTest {
     }
 
     @Test
-    void requestsThatWaitForLocksOweNothing() {
+    void requestsWaitingForLocksDoNotCountAsStalled() {
         assertThat(client.retain(MIB)).isTrue();
         all.countRequests(2 * MIB);
         pass(600, 0);
@@ -86,7 +90,7 @@ final class StallMonitorTest {
     }
 
     @Test
-    void anUploadThatWaitsForMemoryOwesNothing() {
+    void uploadWaitingForMemoryDoesNotCountAsStalled() {
         assertThat(all.uploads.tryTake(new ClientConnection(Runnable::run, all, MIB), MIB))
                 .isTrue();
         all.countRequests(2 * MIB);

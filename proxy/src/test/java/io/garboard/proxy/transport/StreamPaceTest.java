@@ -18,7 +18,7 @@ final class StreamPaceTest {
     /** Frames of all types and sizes, cut wherever the network cuts them: each turn ends with a frame, at the right one. */
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
-    void eachTurnHasSoManyRequests(long seed) {
+    void requestsPerEventLoopTurnAreBounded(long seed) {
         SplittableRandom random = new SplittableRandom(seed);
         ByteBuf sent = Unpooled.buffer().writeBytes(PREFACE);
         int requests = 0;
@@ -37,12 +37,12 @@ final class StreamPaceTest {
                 int allowed = pace.allowed(read);
                 read.skipBytes(allowed);
                 if (read.isReadable()) {
-                    pace.nextTurn(StreamPace.REQUESTS_A_TURN);
+                    pace.nextTurn(StreamPace.REQUESTS_PER_TURN);
                     turns++;
                 }
             }
         }
-        assertThat(turns).as("seed " + seed).isEqualTo((requests - 1) / StreamPace.REQUESTS_A_TURN + 1);
+        assertThat(turns).as("seed " + seed).isEqualTo((requests - 1) / StreamPace.REQUESTS_PER_TURN + 1);
     }
 
     @Test

@@ -16,8 +16,8 @@ import io.garboard.core.error.EtcdError;
 import io.garboard.core.lease.Lessor;
 import io.garboard.core.membership.ClusterMembership;
 import io.garboard.core.membership.CommandFormat;
-import io.garboard.core.mvcc.AnswerBudget;
 import io.garboard.core.mvcc.MvccStore;
+import io.garboard.core.mvcc.ResponseBudget;
 import io.garboard.core.mvcc.Result;
 import io.garboard.core.quota.QuotaStore;
 import io.garboard.core.storage.RowWriter;
@@ -74,7 +74,7 @@ final class CommandExecutor {
     }
 
     /** Starts a log entry. The commands executed from now on belong to it. */
-    void entry(long entryIndex, long nonce) {
+    void startEntry(long entryIndex, long nonce) {
         index = entryIndex;
         entryNonce = nonce;
         store.beginEntry();
@@ -87,13 +87,13 @@ final class CommandExecutor {
      * @param budget limits the reads that only the response needs; it never affects the state
      * @throws StorageException if the backend failed: the member must stop, since the command may be half executed
      */
-    Result<? extends MessageLite> execute(Command command, long term, AnswerBudget budget) throws StorageException {
+    Result<? extends MessageLite> execute(Command command, long term, ResponseBudget budget) throws StorageException {
         if (command.getOnlyInTerm() != 0 && command.getOnlyInTerm() != term) {
             return Result.failed(EtcdError.LEADER_CHANGED);
         }
         EtcdError refusal = refusal(command);
         if (refusal == null && auth.state().isEnabled()) {
-            refusal = forbidden(command);
+            refusal = permissionError(command);
         }
         if (refusal != null) {
             return Result.failed(refusal);
@@ -182,7 +182,7 @@ final class CommandExecutor {
     }
 
     /** Returns the error if the command's user lacks permission for it, or null. */
-    private @Nullable EtcdError forbidden(Command command) {
+    private @Nullable EtcdError permissionError(Command command) {
         CallerRights rights = new CallerRights(auth.state(), caller(command), lessor);
         return switch (command.getBodyCase()) {
             case PUT -> rights.put(command.getPut());
@@ -211,7 +211,7 @@ final class CommandExecutor {
 
     private static AuthInfo caller(Command command) {
         return command.getUser().isEmpty()
-                ? AuthInfo.NOBODY
+                ? AuthInfo.ANONYMOUS
                 : new AuthInfo(command.getUser(), command.getAuthRevision());
     }
 
@@ -265,7 +265,7 @@ final class CommandExecutor {
         if (member == null) {
             return Result.failed(EtcdError.MEMBER_NOT_FOUND);
         }
-        members.starting(entryNonce);
+        members.initOriginNonce(entryNonce);
         members.put(member.withAttributes(attributes.getName(), attributes.getClientUrlsList()));
         return Result.of(header());
     }

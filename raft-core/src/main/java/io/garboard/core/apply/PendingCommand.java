@@ -21,25 +21,25 @@ public final class PendingCommand implements Proposal {
 
     private final RequestContext context;
     private final Command command;
-    private final boolean urgent;
+    private final boolean vital;
     private final ResponseCallback<MessageLite> callback;
     private @Nullable Result<? extends MessageLite> result;
-    private @Nullable Runnable whenGone;
+    private @Nullable Runnable releaseResponse;
 
     private PendingCommand(
-            RequestContext context, Command command, boolean urgent, ResponseCallback<MessageLite> callback) {
+            RequestContext context, Command command, boolean vital, ResponseCallback<MessageLite> callback) {
         this.context = context;
         this.command = command;
-        this.urgent = urgent;
+        this.vital = vital;
         this.callback = callback;
     }
 
     /** Binds a command to a callback, which must accept the response type that {@link CommandExecutor} gives it. */
     @SuppressWarnings("unchecked") // the kind of the command decides the type of its response
     public static <T extends MessageLite> PendingCommand of(
-            RequestContext context, Command command, boolean urgent, ResponseCallback<T> callback) {
+            RequestContext context, Command command, boolean vital, ResponseCallback<T> callback) {
         return new PendingCommand(
-                context, command, urgent, (ResponseCallback<MessageLite>) (ResponseCallback<?>) callback);
+                context, command, vital, (ResponseCallback<MessageLite>) (ResponseCallback<?>) callback);
     }
 
     RequestContext context() {
@@ -61,8 +61,8 @@ public final class PendingCommand implements Proposal {
     }
 
     @Override
-    public boolean isUrgent() {
-        return urgent;
+    public boolean isVital() {
+        return vital;
     }
 
     @Override
@@ -78,11 +78,11 @@ public final class PendingCommand implements Proposal {
     /**
      * Stores the command's result. Call on the apply loop.
      *
-     * @param responseGone releases the response's memory; run once the response is encoded
+     * @param release releases the response's memory; run once the response is encoded
      */
-    void executed(Result<? extends MessageLite> executed, @Nullable Runnable responseGone) {
+    void executed(Result<? extends MessageLite> executed, @Nullable Runnable release) {
         result = executed;
-        whenGone = responseGone;
+        releaseResponse = release;
     }
 
     /** Passes the result to the callback. Called once, after {@link #executed} and after the batch is published. */
@@ -96,8 +96,8 @@ public final class PendingCommand implements Proposal {
         } else {
             callback.fail(error);
         }
-        if (whenGone != null) {
-            callback.execute(whenGone);
+        if (releaseResponse != null) {
+            callback.execute(releaseResponse);
         }
     }
 

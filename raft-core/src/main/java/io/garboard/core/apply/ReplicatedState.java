@@ -13,8 +13,8 @@ import io.garboard.core.membership.ClusterMembership;
 import io.garboard.core.membership.MembershipChanges;
 import io.garboard.core.metrics.OperationNames;
 import io.garboard.core.metrics.OperationObserver;
-import io.garboard.core.mvcc.AnswerBudget;
 import io.garboard.core.mvcc.MvccStore;
+import io.garboard.core.mvcc.ResponseBudget;
 import io.garboard.core.mvcc.Result;
 import io.garboard.core.mvcc.RevisionEvents;
 import io.garboard.core.node.Proposal;
@@ -27,8 +27,8 @@ import io.garboard.core.raft.Membership;
 import io.garboard.core.snapshot.IncomingSnapshots;
 import io.garboard.core.snapshot.PreparedSnapshot;
 import io.garboard.core.storage.AppliedPosition;
+import io.garboard.core.storage.BackendView;
 import io.garboard.core.storage.BufferedStorage;
-import io.garboard.core.storage.EngineView;
 import io.garboard.core.storage.VerifiedStorage;
 import io.garboard.core.watch.WatchHub;
 import io.garboard.etcd.rpc.LeaseGrantResponse;
@@ -59,7 +59,7 @@ public final class ReplicatedState implements StateMachine {
     private static final int NESTED_MESSAGES_MAX = 200;
 
     /** How often to recheck a full write buffer while waiting for the backend to commit. */
-    private static final long NO_ROOM_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+    private static final long BUFFER_FULL_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
     private static final long CHECKPOINT_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
@@ -82,23 +82,23 @@ public final class ReplicatedState implements StateMachine {
     private final CommandExecutor executor;
     private final ApplyDurations durations;
     private final ScheduledCompactions compactions;
-    private final EngineCommitTimer commitTimer;
+    private final BackendCommitTimer commitTimer;
     private final @Nullable IncomingSnapshots snapshots;
     private final Runnable membershipChanged;
-    private final BatchAnswers answers;
+    private final BatchResponses responses;
     private final int checkpointRows;
     private long nextCheckpointStepNanos;
     private final ArrayList<PendingChange> changed = new ArrayList<>();
 
     /**
-     * @param answerMemory the memory pool for the responses to commands
+     * @param responseMemory the memory pool for the responses to commands
      * @param snapshots null if this member never installs a snapshot from a peer
      * @param membershipChanged called on the apply loop after a batch that changed the members or their attributes
      */
     public ReplicatedState(
             Parts parts,
             Headers headers,
-            AnswerBudget.Pool answerMemory,
+            ResponseBudget.Pool responseMemory,
             WatchHub watchHub,
             ApplyDurations durations,
             ApplyConfig config,
@@ -111,10 +111,10 @@ public final class ReplicatedState implements StateMachine {
         this.members = parts.members();
         this.watchHub = watchHub;
         this.executor = new CommandExecutor(parts, headers);
-        this.answers = new BatchAnswers(answerMemory, nanoClock);
+        this.responses = new BatchResponses(responseMemory, nanoClock);
         this.durations = durations;
         this.compactions = new ScheduledCompactions(store, storage, nanoClock, config, durations.observer);
-        this.commitTimer = new EngineCommitTimer(storage, nanoClock, config);
+        this.commitTimer = new BackendCommitTimer(storage, nanoClock, config);
         this.checkpointRows = config.checkpointRows();
         this.nextCheckpointStepNanos = nanoClock.getAsLong();
         this.snapshots = snapshots;
@@ -144,7 +144,7 @@ public final class ReplicatedState implements StateMachine {
     }
 
     @Override
-    public void keepWal() throws IOException {
+    public void keepWalCopy() throws IOException {
         if (snapshots != null) {
             snapshots.keepWal();
         }
@@ -156,7 +156,7 @@ public final class ReplicatedState implements StateMachine {
             return false;
         }
         // Verify all tables: a file that was copied while it was written can mix pages of several commits.
-        try (EngineView view = storage.openEngineView()) {
+        try (BackendView view = storage.openBackendView()) {
             if (!view.hasDigests()) {
                 return false;
             }
@@ -208,8 +208,8 @@ public final class ReplicatedState implements StateMachine {
         } while (size < entries.size() && !storage.isFull());
         List<RevisionEvents> changes = store.endBatch();
         watchHub.publish(changes);
-        tellOfMembership(entries.subList(0, size), membersBefore);
-        answers.complete();
+        notifyIfMembershipChanged(entries.subList(0, size), membersBefore);
+        responses.complete();
         changed.forEach(PendingChange::complete);
         changed.clear();
         durations.end(size, storage.applied().index());
@@ -227,7 +227,7 @@ public final class ReplicatedState implements StateMachine {
                 changed.add(pending);
             }
         } else {
-            executor.entry(entry.index(), entry.nonce());
+            executor.startEntry(entry.index(), entry.nonce());
             List<Proposal> attachment = entry.attachment();
             if (attachment != null) {
                 for (Proposal proposal : attachment) {
@@ -244,7 +244,7 @@ public final class ReplicatedState implements StateMachine {
         storage.applied(entry.index(), entry.term());
     }
 
-    private void tellOfMembership(List<CommittedEntry> batch, List<ClusterMember> before) {
+    private void notifyIfMembershipChanged(List<CommittedEntry> batch, List<ClusterMember> before) {
         if (!members.members().equals(before)) {
             membershipChanged.run();
             return;
@@ -259,16 +259,16 @@ public final class ReplicatedState implements StateMachine {
 
     private void execute(Command command, long term, @Nullable PendingCommand pending) throws StorageException {
         long startNanos = durations.nanoClock.getAsLong();
-        Result<? extends MessageLite> result = executor.execute(command, term, answers.budget(pending));
+        Result<? extends MessageLite> result = executor.execute(command, term, responses.budget(pending));
         durations.executed(command, result, startNanos);
         if (pending == null) {
             return;
         }
-        answers.executed(pending, result);
+        responses.executed(pending, result);
         if (result.isOk() && command.getCompaction().getPhysical()) {
             compactions.await(command.getCompaction().getRevision(), pending);
         } else {
-            answers.add(pending);
+            responses.add(pending);
         }
     }
 
@@ -289,13 +289,14 @@ public final class ReplicatedState implements StateMachine {
 
     @Override
     public void replayed() {
-        answers.replayed(storage.applied().index());
+        responses.replayed(storage.applied().index());
     }
 
     @Override
     public long maintain() {
         try {
-            long nanosToStep = storage.hasRoom() ? Math.min(compactions.stepIfDue(), checkpointIfDue()) : NO_ROOM_NANOS;
+            long nanosToStep =
+                    storage.hasRoom() ? Math.min(compactions.stepIfDue(), checkpointIfDue()) : BUFFER_FULL_POLL_NANOS;
             commitTimer.commitIfFull();
             return Math.min(nanosToStep, commitTimer.commitIfDue());
         } catch (StorageException e) {
@@ -304,9 +305,9 @@ public final class ReplicatedState implements StateMachine {
     }
 
     private long checkpointIfDue() {
-        long restNanos = nextCheckpointStepNanos - durations.nanoClock.getAsLong();
-        if (restNanos > 0) {
-            return restNanos;
+        long remainingNanos = nextCheckpointStepNanos - durations.nanoClock.getAsLong();
+        if (remainingNanos > 0) {
+            return remainingNanos;
         }
         if (!store.checkpointStep(checkpointRows)) {
             return Long.MAX_VALUE;
@@ -323,7 +324,7 @@ public final class ReplicatedState implements StateMachine {
         try {
             PreparedSnapshot snapshot = snapshots.take(index, term);
             long before = store.appliedRevision();
-            storage.replaceEngine(snapshots.replacement(snapshot), view -> {
+            storage.replaceBackend(snapshots.replacement(snapshot), view -> {
                 // Load the keyring first, so that no reader sees a row before the key that encrypted it.
                 parts.encryption().load(view);
                 store.replace(snapshot.keySpace());

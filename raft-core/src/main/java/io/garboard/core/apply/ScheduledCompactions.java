@@ -18,7 +18,7 @@ import java.util.function.LongSupplier;
  */
 final class ScheduledCompactions {
 
-    private static final long ENGINE_POLL_NANOS = 1_000_000;
+    private static final long BACKEND_POLL_NANOS = 1_000_000;
 
     private record Waiter(long revision, PendingCommand command) {}
 
@@ -57,7 +57,7 @@ final class ScheduledCompactions {
     long stepIfDue() throws StorageException {
         long untilStepNanos = deleteIfDue();
         if (!waiters.isEmpty()) {
-            answerWaiters(store.finishedCompactRevision());
+            completeWaiters(store.finishedCompactRevision());
         }
         return untilStepNanos;
     }
@@ -73,7 +73,7 @@ final class ScheduledCompactions {
             return Long.MAX_VALUE;
         }
         if (!storage.hasRoomForCompaction()) {
-            return Math.max(intervalNanos, ENGINE_POLL_NANOS);
+            return Math.max(intervalNanos, BACKEND_POLL_NANOS);
         }
         boolean more = timedStep();
         if (more) {
@@ -103,7 +103,7 @@ final class ScheduledCompactions {
     }
 
     /** Completes the callers whose compactions have finished, once the backend has committed the deletions. */
-    private void answerWaiters(long finishedRevision) throws StorageException {
+    private void completeWaiters(long finishedRevision) throws StorageException {
         List<Waiter> done = waiters.stream()
                 .filter(waiter -> waiter.revision() <= finishedRevision)
                 .toList();

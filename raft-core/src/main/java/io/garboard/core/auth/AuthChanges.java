@@ -77,7 +77,6 @@ final class AuthChanges {
                 state.isEnabled() ? new AuthState(false, state.revision() + 1, state.users(), state.roles()) : state);
     }
 
-
     private Result<AuthState> add(AuthUserAddRequest request) {
         String name = request.getName();
         if (name.isEmpty()) {
@@ -168,7 +167,6 @@ final class AuthChanges {
         users.put(user.getName().toStringUtf8(), user);
         return Result.of(new AuthState(state.isEnabled(), state.revision() + 1, users, state.roles()));
     }
-
 
     private Result<AuthState> addRole(String name) {
         if (name.isEmpty()) {

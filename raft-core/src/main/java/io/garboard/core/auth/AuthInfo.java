@@ -8,5 +8,5 @@ package io.garboard.core.auth;
  */
 public record AuthInfo(String user, long revision) {
 
-    public static final AuthInfo NOBODY = new AuthInfo("", 0);
+    public static final AuthInfo ANONYMOUS = new AuthInfo("", 0);
 }

@@ -22,7 +22,7 @@ public final class Authorization implements WatchPermissions {
     @FunctionalInterface
     public interface Check extends Function<CallerRights, @Nullable EtcdError> {}
 
-    private static final Result<AuthInfo> NOBODY = Result.of(AuthInfo.NOBODY);
+    private static final Result<AuthInfo> ANONYMOUS = Result.of(AuthInfo.ANONYMOUS);
 
     /** The identity of the member's internal requests. The root user always exists while auth is enabled. */
     private static final Result<AuthInfo> MEMBER = Result.of(new AuthInfo(AuthState.ROOT, Long.MAX_VALUE));
@@ -53,7 +53,7 @@ public final class Authorization implements WatchPermissions {
     /**
      * Identifies a request's caller by its token, or else by the client certificate of its connection.
      *
-     * @return the caller; {@link AuthInfo#NOBODY} without credentials or if auth is disabled; or INVALID_AUTH_TOKEN
+     * @return the caller; {@link AuthInfo#ANONYMOUS} without credentials or if auth is disabled; or INVALID_AUTH_TOKEN
      */
     public Result<AuthInfo> caller(RequestContext context) {
         return caller(context, store.state());
@@ -61,7 +61,7 @@ public final class Authorization implements WatchPermissions {
 
     private Result<AuthInfo> caller(RequestContext context, AuthState state) {
         if (!state.isEnabled()) {
-            return NOBODY;
+            return ANONYMOUS;
         }
         if (context.isInternal()) {
             return MEMBER;
@@ -72,7 +72,7 @@ public final class Authorization implements WatchPermissions {
             return user == null ? Result.failed(EtcdError.INVALID_AUTH_TOKEN) : Result.of(user);
         }
         String name = context.caller().name();
-        return config.certificates() && !name.isEmpty() ? Result.of(new AuthInfo(name, state.revision())) : NOBODY;
+        return config.certificates() && !name.isEmpty() ? Result.of(new AuthInfo(name, state.revision())) : ANONYMOUS;
     }
 
     private @Nullable AuthInfo userOf(String token, AuthState state) {
@@ -84,7 +84,7 @@ public final class Authorization implements WatchPermissions {
     }
 
     /** Returns whether the request's simple token names a log entry that this member has not applied yet. */
-    public boolean isAhead(RequestContext context, long appliedIndex) {
+    public boolean isTokenAhead(RequestContext context, long appliedIndex) {
         if (config.signedTokens() != null || !store.state().isEnabled()) {
             return false;
         }
@@ -93,8 +93,8 @@ public final class Authorization implements WatchPermissions {
     }
 
     /** Returns the error if auth is enabled and the caller is not authenticated, or null. */
-    public @Nullable EtcdError refusesStranger(RequestContext context) {
-        return refuses(context, CallerRights::anybody);
+    public @Nullable EtcdError refusesAnonymous(RequestContext context) {
+        return refuses(context, CallerRights::authenticated);
     }
 
     /** Returns the error if auth is enabled and the caller lacks the root role, or null. */
@@ -128,7 +128,7 @@ public final class Authorization implements WatchPermissions {
 
     @Override
     public boolean permits(String user, KeyRange range) {
-        AuthInfo caller = user.isEmpty() ? AuthInfo.NOBODY : new AuthInfo(user, Long.MAX_VALUE);
+        AuthInfo caller = user.isEmpty() ? AuthInfo.ANONYMOUS : new AuthInfo(user, Long.MAX_VALUE);
         return store.state().refusesRead(caller, range) == null;
     }
 

@@ -86,7 +86,7 @@ public record CallerRights(AuthState state, AuthInfo caller, Lessor leases) {
     }
 
     /** Checks only that the caller is authenticated. */
-    public @Nullable EtcdError anybody() {
+    public @Nullable EtcdError authenticated() {
         return caller.revision() == 0 ? EtcdError.USER_EMPTY : null;
     }
 

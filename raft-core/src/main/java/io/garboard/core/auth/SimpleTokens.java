@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 public final class SimpleTokens {
 
     private static final char DOT = '.';
-    private static final int SHOWN_MAX = 10_000;
+    private static final int RECENT_TOKENS_MAX = 10_000;
 
     private static final class Session {
         final String user;
@@ -40,7 +40,7 @@ public final class SimpleTokens {
     private final LongSupplier nanoClock;
     private final Map<ByteString, Session> sessions = new ConcurrentHashMap<>();
     /** Caches sessions by recently used token. Hashing the token on every request would add 5% to a write's cost. */
-    private final Map<String, Session> shown = new ConcurrentHashMap<>();
+    private final Map<String, Session> recentTokens = new ConcurrentHashMap<>();
 
     /** @param ttlNanos how long a token stays valid after its last use */
     public SimpleTokens(long ttlNanos, LongSupplier nanoClock) {
@@ -89,7 +89,7 @@ public final class SimpleTokens {
     /** Returns the token's user and renews its TTL, or returns null if the token is unknown, revoked or expired. */
     @Nullable
     String userOf(String token) {
-        Session session = shown.get(token);
+        Session session = recentTokens.get(token);
         if (session == null) {
             session = find(token);
         }
@@ -107,10 +107,10 @@ public final class SimpleTokens {
         if (session == null || session.index != index) {
             return null;
         }
-        if (shown.size() >= SHOWN_MAX) {
-            shown.clear();
+        if (recentTokens.size() >= RECENT_TOKENS_MAX) {
+            recentTokens.clear();
         }
-        shown.put(token, session);
+        recentTokens.put(token, session);
         return session;
     }
 
@@ -135,6 +135,6 @@ public final class SimpleTokens {
             }
             return session.ended;
         });
-        shown.values().removeIf(session -> session.ended);
+        recentTokens.values().removeIf(session -> session.ended);
     }
 }

@@ -23,7 +23,7 @@ final class ChangeFiles {
     private static final int REVISION_BYTES = Revision.key(0, 0).length;
 
     /** Ends a read of the key table early. */
-    private static final class EnoughException extends IOException {
+    private static final class StopScanException extends IOException {
         private static final long serialVersionUID = 1;
     }
 
@@ -64,12 +64,12 @@ final class ChangeFiles {
                     first[0] = key.length < REVISION_BYTES ? 1 : Revision.mainOf(key);
                 }
                 if (first[0] != compacted + 1 || compacted == 1) {
-                    throw new EnoughException();
+                    throw new StopScanException();
                 }
                 long created = createRevision(SavedState.bytes(value));
                 changesOlderKey[0] |= created > 0 && created <= compacted;
             });
-        } catch (EnoughException e) {
+        } catch (StopScanException e) {
             return first[0] > compacted + 1;
         }
         // No row at or before the compaction revision exists. Garboard keeps that revision's row, but older etcd does

@@ -8,8 +8,8 @@ import io.garboard.core.mvcc.LoadedKeySpace;
 import io.garboard.core.node.FaultHandler;
 import io.garboard.core.service.SnapshotInfo;
 import io.garboard.core.service.SnapshotStream;
+import io.garboard.core.storage.BackendView;
 import io.garboard.core.storage.BufferedStorage;
-import io.garboard.core.storage.EngineView;
 import io.garboard.core.storage.UncheckedBackendFailure;
 import io.garboard.core.task.Supervisor;
 import io.garboard.core.task.Worker;
@@ -31,7 +31,7 @@ import org.slf4j.event.Level;
  * Streams one snapshot to a client as etcd does: the database page by page, then its SHA-256.
  *
  * <p>One backend view is read twice, first only to count the pages, because the first page holds that count. The worker
- * pauses while {@link #PIECES_MAX} chunks are queued, so a slow client costs no thread and little memory. However, the
+ * pauses while {@link #CHUNKS_MAX} chunks are queued, so a slow client costs no thread and little memory. However, the
  * backend cannot reuse the view's space meanwhile.
  *
  * <p>One task at a time runs on the worker, and only that task reads the view. This object's lock publishes the read
@@ -43,22 +43,22 @@ final class ClientSnapshot implements SnapshotStream {
 
     private static final Logger LOG = LoggerFactory.getLogger(ClientSnapshot.class);
 
-    private static final int PIECE_BYTES = 32 * BoltWriter.PAGE_BYTES;
-    private static final int PIECES_MAX = 16;
-    private static final int ROWS_A_STEP = 8;
+    private static final int CHUNK_BYTES = 32 * BoltWriter.PAGE_BYTES;
+    private static final int CHUNKS_MAX = 16;
+    private static final int ROWS_PER_STEP = 8;
     /** Limits one turn on the worker to about a millisecond, so that other tasks get to run. */
-    private static final int STEPS_A_TURN = 128;
+    private static final int STEPS_PER_TURN = 128;
 
-    private static final int TURN_BYTES = 4 * PIECE_BYTES;
+    private static final int TURN_BYTES = 4 * CHUNK_BYTES;
     /**
      * The pause between turns, per log entry applied since the last turn. Under load, an entry holds about a
      * millisecond of writes. Occasional writes are not slowed by a snapshot, and cause few pauses.
      */
-    private static final long REST_NANOS_AN_ENTRY = TimeUnit.MILLISECONDS.toNanos(1);
+    private static final long PAUSE_NANOS_PER_ENTRY = TimeUnit.MILLISECONDS.toNanos(1);
 
-    private static final long REST_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(5);
+    private static final long PAUSE_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(5);
     /** How often to check whether the backend has committed the entries that the snapshot must include. */
-    private static final long LOOK_AGAIN_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+    private static final long COMMIT_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
     /** The timeout for a client that takes no data. Its open view keeps the backend from reusing space. */
     private static final int IDLE_SECONDS_MAX = 600;
 
@@ -69,7 +69,7 @@ final class ClientSnapshot implements SnapshotStream {
     private final FaultHandler faults;
     private final LongSupplier appliedIndex;
     /** The snapshot must include all log entries up to this index. */
-    private final long firstIndex;
+    private final long requiredIndex;
 
     private final long afterRevision;
     private final String storageVersion;
@@ -77,10 +77,10 @@ final class ClientSnapshot implements SnapshotStream {
     private final Consumer<ClientSnapshot> onEnd;
 
     /** One pass over the view. The first pass only counts the pages, and the second writes them. */
-    private record Reading(EngineView view, StateCopy rows, BoltWriter writer) {}
+    private record Reading(BackendView view, StateCopy rows, BoltWriter writer) {}
 
     private @Nullable Reading reading;
-    private final PagePieces pieces = new PagePieces(PIECE_BYTES, this::send);
+    private final PageChunker chunker = new PageChunker(CHUNK_BYTES, this::send);
     private long leftBytes;
     private long compactRevision;
 
@@ -88,7 +88,7 @@ final class ClientSnapshot implements SnapshotStream {
     private final ArrayDeque<SnapshotResponse> ready = new ArrayDeque<>();
     private boolean working;
     /** Whether a read task is scheduled but has not started yet. */
-    private boolean resting;
+    private boolean scheduled;
 
     private long indexBefore;
     private int idleSeconds;
@@ -114,7 +114,7 @@ final class ClientSnapshot implements SnapshotStream {
         this.appliedIndex = appliedIndex;
         this.indexBefore = appliedIndex.getAsLong();
         // A write is acknowledged before appliedIndex covers it, so also consult the storage's index.
-        this.firstIndex = Math.max(indexBefore, storage.applied().index());
+        this.requiredIndex = Math.max(indexBefore, storage.applied().index());
         this.afterRevision = afterRevision;
         this.storageVersion = storageVersion;
         this.onReady = onReady;
@@ -122,7 +122,7 @@ final class ClientSnapshot implements SnapshotStream {
     }
 
     void start() {
-        readOn();
+        scheduleRead();
     }
 
     // ---- for the client ----
@@ -134,7 +134,7 @@ final class ClientSnapshot implements SnapshotStream {
             next = ready.pollFirst();
             idleSeconds = 0;
         }
-        readOn();
+        scheduleRead();
         return next;
     }
 
@@ -165,17 +165,17 @@ final class ClientSnapshot implements SnapshotStream {
 
     /** Closes the stream. If {@code why} is not null and reading is unfinished, fails the client with it. */
     void end(@Nullable EtcdError why) {
-        boolean tell;
+        boolean notifyClient;
         synchronized (this) {
-            tell = why != null && !closed && !isComplete();
+            notifyClient = why != null && !closed && !isComplete();
             closed = true;
-            failure = tell ? why : failure;
+            failure = notifyClient ? why : failure;
             ready.clear();
             if (!working) {
                 release();
             }
         }
-        if (tell) {
+        if (notifyClient) {
             onReady.run();
         }
     }
@@ -183,31 +183,31 @@ final class ClientSnapshot implements SnapshotStream {
     // ---- on the worker ----
 
     /** Schedules the next turn if the queue has room, with a delay if entries were applied since the last one. */
-    private void readOn() {
+    private void scheduleRead() {
         long index = appliedIndex.getAsLong();
-        long restNanos;
+        long pauseNanos;
         synchronized (this) {
-            if (working || resting || closed || allRead || ready.size() > PIECES_MAX / 2) {
+            if (working || scheduled || closed || allRead || ready.size() > CHUNKS_MAX / 2) {
                 return;
             }
-            resting = true;
-            restNanos = Math.min(REST_NANOS_MAX, (index - indexBefore) * REST_NANOS_AN_ENTRY);
+            scheduled = true;
+            pauseNanos = Math.min(PAUSE_NANOS_MAX, (index - indexBefore) * PAUSE_NANOS_PER_ENTRY);
             indexBefore = index;
         }
-        if (restNanos > 0) {
-            worker.executeAfter(restNanos, this::goOn);
+        if (pauseNanos > 0) {
+            worker.executeAfter(pauseNanos, this::runScheduledRead);
             return;
         }
         try {
-            worker.execute(this::goOn);
+            worker.execute(this::runScheduledRead);
         } catch (RejectedExecutionException e) {
             end(EtcdError.STOPPED);
         }
     }
 
-    private void goOn() {
+    private void runScheduledRead() {
         synchronized (this) {
-            resting = false;
+            scheduled = false;
             if (closed) {
                 return;
             }
@@ -217,7 +217,7 @@ final class ClientSnapshot implements SnapshotStream {
     }
 
     /** Marks the read task as finished, and closes the view if it is no longer needed. */
-    private synchronized void stopped() {
+    private synchronized void finishTask() {
         working = false;
         if (closed || allRead) {
             release();
@@ -239,16 +239,16 @@ final class ClientSnapshot implements SnapshotStream {
 
     private void read() {
         EtcdError error = null;
-        boolean isMore = false;
+        boolean hasMore = false;
         try {
             if (reading == null && !open()) {
-                worker.executeAfter(LOOK_AGAIN_NANOS, this::read);
+                worker.executeAfter(COMMIT_POLL_NANOS, this::read);
                 return;
             }
             if (afterRevision > 0 && compactRevision > afterRevision) {
                 error = EtcdError.COMPACTED;
             } else {
-                isMore = reading != null && readOneTurn(reading);
+                hasMore = reading != null && readOneTurn(reading);
             }
         } catch (StorageException e) {
             LOG.error("failed to send snapshot to client: {}", e.getMessage());
@@ -256,49 +256,49 @@ final class ClientSnapshot implements SnapshotStream {
             if (e.kind() == StorageException.Kind.CORRUPT && !(e.getCause() instanceof UncheckedBackendFailure)) {
                 faults.halt("the backend failed in a read: " + e.getMessage(), e);
             }
-        } catch (EngineReplacedException e) {
+        } catch (BackendReplacedException e) {
             error = EtcdError.STOPPED;
         } catch (IOException | RuntimeException | Error e) {
             LOG.error("failed to send snapshot to client", e);
             error = EtcdError.STOPPED;
         }
-        stopped();
+        finishTask();
         if (error != null) {
             end(error);
             return;
         }
-        if (isMore) {
-            readOn();
+        if (hasMore) {
+            scheduleRead();
         }
         onReady.run();
     }
 
     /** Aborts a read because the backend is being replaced, which waits for all its views to close. */
-    private static final class EngineReplacedException extends IOException {
+    private static final class BackendReplacedException extends IOException {
         private static final long serialVersionUID = 1;
     }
 
     /** Opens the view and returns true, or requests a commit and returns false if the backend still lacks entries. */
     private boolean open() throws StorageException {
-        if (storage.committed().index() < firstIndex && !isClosed()) {
-            storage.requestCommit(firstIndex);
+        if (storage.committed().index() < requiredIndex && !isClosed()) {
+            storage.requestCommit(requiredIndex);
             return false;
         }
-        EngineView opened = storage.openEngineView();
+        BackendView opened = storage.openBackendView();
         reading = begin(opened, BoltWriter.measure());
         compactRevision = LoadedKeySpace.scheduledCompactRevision(opened.view());
-        worker.executeAfter(SECOND_NANOS, this::watch);
+        worker.executeAfter(SECOND_NANOS, this::abortIfIdleOrBlocking);
         return true;
     }
 
-    private Reading begin(EngineView view, BoltWriter writer) {
+    private Reading begin(BackendView view, BoltWriter writer) {
         return new Reading(view, new StateCopy(view.view(), writer, afterRevision), writer);
     }
 
     /** Runs every second. Aborts the stream if the client has timed out or the view blocks a backend replacement. */
-    private void watch() {
+    private void abortIfIdleOrBlocking() {
         Reading now = reading;
-        boolean isAwaited = now != null && now.view.isAwaited();
+        boolean isAwaited = now != null && now.view.isReplacementPending();
         synchronized (this) {
             if (closed || allRead) {
                 return;
@@ -309,7 +309,7 @@ final class ClientSnapshot implements SnapshotStream {
         if (isAwaited) {
             end(EtcdError.STOPPED);
         } else {
-            worker.executeAfter(SECOND_NANOS, this::watch);
+            worker.executeAfter(SECOND_NANOS, this::abortIfIdleOrBlocking);
         }
     }
 
@@ -320,29 +320,29 @@ final class ClientSnapshot implements SnapshotStream {
     /** Reads for one turn. Returns false if the queue is full, everything is read, or the stream is closed. */
     private boolean readOneTurn(Reading now) throws StorageException, IOException {
         long endBytes = now.rows.copiedBytes() + TURN_BYTES;
-        for (int i = 0; i < STEPS_A_TURN && now.rows.copiedBytes() < endBytes && !isClosed(); i++) {
-            if (now.view.isAwaited()) {
-                throw new EngineReplacedException();
+        for (int i = 0; i < STEPS_PER_TURN && now.rows.copiedBytes() < endBytes && !isClosed(); i++) {
+            if (now.view.isReplacementPending()) {
+                throw new BackendReplacedException();
             }
-            if (isEnoughReady()) {
+            if (isQueueFull()) {
                 return false;
             }
-            if (!now.rows.copy(ROWS_A_STEP)) {
-                boolean isMore = now.writer.isMeasuring();
+            if (!now.rows.copy(ROWS_PER_STEP)) {
+                boolean hasMore = now.writer.isMeasuring();
                 long pages = now.writer.finish();
-                if (isMore) {
+                if (hasMore) {
                     beginPages(now, pages);
                 } else {
                     finish();
                 }
-                return isMore;
+                return hasMore;
             }
         }
         return !isClosed();
     }
 
-    private synchronized boolean isEnoughReady() {
-        return ready.size() >= PIECES_MAX;
+    private synchronized boolean isQueueFull() {
+        return ready.size() >= CHUNKS_MAX;
     }
 
     /** Starts the second pass, which writes the pages, now that the first pass has counted them. */
@@ -359,13 +359,13 @@ final class ClientSnapshot implements SnapshotStream {
                         "sending a snapshot to a client: index={} sizeBytes={}",
                         measured.view.applied().index(),
                         leftBytes);
-        reading = begin(measured.view, BoltWriter.write(pieces, pages));
+        reading = begin(measured.view, BoltWriter.write(chunker, pages));
     }
 
     private void finish() throws IOException {
         SnapshotResponse digest = SnapshotResponse.newBuilder()
                 .setVersion(storageVersion)
-                .setBlob(ByteString.copyFrom(pieces.finish()))
+                .setBlob(ByteString.copyFrom(chunker.finish()))
                 .build();
         synchronized (this) {
             ready.add(digest);
@@ -373,12 +373,12 @@ final class ClientSnapshot implements SnapshotStream {
         }
     }
 
-    private void send(ByteBuffer piece) {
-        leftBytes -= piece.remaining();
+    private void send(ByteBuffer chunk) {
+        leftBytes -= chunk.remaining();
         SnapshotResponse response = SnapshotResponse.newBuilder()
                 .setVersion(storageVersion)
                 .setRemainingBytes(leftBytes)
-                .setBlob(UnsafeByteOperations.unsafeWrap(piece))
+                .setBlob(UnsafeByteOperations.unsafeWrap(chunk))
                 .build();
         synchronized (this) {
             ready.add(response);

@@ -132,7 +132,7 @@ final class EtcdWal {
                 }
                 long type = number(record, 1);
                 if (type == CHECKSUM) {
-                    crc = continuing((int) number(record, 2));
+                    crc = seededCrc((int) number(record, 2));
                 } else if (type == ENTRY) {
                     UnknownFieldSet entry = message(record, 3);
                     entries.accept(new Entry(number(entry, 1), number(entry, 2), number(entry, 3), bytes(entry, 4)));
@@ -182,7 +182,7 @@ final class EtcdWal {
     }
 
     /** Returns a CRC32C at the given value. Java's cannot be seeded, so it is fed four bytes that yield the value. */
-    static CRC32C continuing(int value) {
+    static CRC32C seededCrc(int value) {
         int state = ~value;
         for (int bit = 0; bit < Integer.SIZE; bit++) {
             state = state < 0 ? (state ^ CASTAGNOLI) << 1 | 1 : state << 1;

@@ -73,10 +73,10 @@ public final class LineageStore {
     }
 
     /** Records in a restored backend's lineage the backup timelines that it replaces. */
-    public static void addReplaced(StateMachineStorage engine, List<BackupTimeline> replaced)
+    public static void addReplaced(StateMachineStorage backend, List<BackupTimeline> replaced)
             throws IOException, StorageException {
         BackupLineage.Builder lineage = BackupLineage.newBuilder();
-        try (ReadView view = engine.openReadView()) {
+        try (ReadView view = backend.openReadView()) {
             lineage.mergeFrom(Objects.requireNonNullElse(view.get(Tables.META, ROW), new byte[0]));
         }
         WriteBatch batch = new WriteBatch();
@@ -84,7 +84,7 @@ public final class LineageStore {
                 Tables.META,
                 ROW,
                 restored(lineage.addAllTimelines(replaced).build()).toByteArray());
-        DirectCommits.commit(engine, batch);
+        DirectCommits.commit(backend, batch);
     }
 
     static BackupLineage restored(BackupLineage lineage) {

@@ -13,8 +13,8 @@ import io.garboard.core.row.KeyValueRow;
 import io.garboard.core.row.Revision;
 import io.garboard.core.row.RowDecryptor;
 import io.garboard.core.row.RowDecryptor.UnreadableRowException;
-import io.garboard.core.storage.EngineLoader;
-import io.garboard.core.storage.EngineLoader.EngineFailure;
+import io.garboard.core.storage.BackendLoader;
+import io.garboard.core.storage.BackendLoader.BackendFailure;
 import io.garboard.core.storage.Tables;
 import io.garboard.core.task.ProcessThreads;
 import io.garboard.core.task.Worker;
@@ -51,7 +51,7 @@ public final class Restore {
             .toList();
 
     /** The {@code meta} rows that are not restored, because they describe the old cluster. */
-    private static final Set<String> LEFT_OUT =
+    private static final Set<String> OMITTED_META_KEYS =
             Set.of("consistent_index", "term", "confState", "storageVersion", QuotaStore.ROW_KEY);
 
     /** A snapshot or change file. It is opened only when needed, since a chain may have thousands. */
@@ -154,10 +154,10 @@ public final class Restore {
      * @return the last restored revision, without the bump
      * @throws IOException if a page is corrupt; the backend is then unusable
      */
-    public long into(StateMachineStorage engine, long bumpRevisions, LongConsumer leftBytes)
+    public long into(StateMachineStorage backend, long bumpRevisions, LongConsumer leftBytes)
             throws IOException, StorageException {
         Worker commits = ProcessThreads.pool("backend-load", 1);
-        EngineLoader loader = new EngineLoader(engine, commits);
+        BackendLoader loader = new BackendLoader(backend, commits);
         try {
             fill(loader, leftBytes);
             if (bumpRevisions > 0) {
@@ -166,7 +166,7 @@ public final class Restore {
             }
             loader.finish();
             return lastRevision;
-        } catch (EngineFailure e) {
+        } catch (BackendFailure e) {
             throw e.failure();
         } finally {
             loader.abandon();
@@ -182,10 +182,10 @@ public final class Restore {
      * @throws IOException if a value cannot be decrypted
      */
     public static int hashKv(
-            StateMachineStorage engine, long compactRevision, long revision, Decryption decryption, Path work)
+            StateMachineStorage backend, long compactRevision, long revision, Decryption decryption, Path work)
             throws IOException, StorageException {
         EncryptionStore encryption = new EncryptionStore();
-        try (ReadView view = engine.openReadView()) {
+        try (ReadView view = backend.openReadView()) {
             encryption.load(view);
             RowDecryptor decryptor = decryption.of(encryption.state());
             // This also checks that all rows decrypt. The hash skips old rows, some of which clients can still read.
@@ -199,12 +199,12 @@ public final class Restore {
     }
 
     /** Bumps the revision as etcdutl does: writes an empty row at {@code revision}, and marks it compacted. */
-    private static void bump(EngineLoader loader, long revision) throws EngineFailure {
+    private static void bump(BackendLoader loader, long revision) throws BackendFailure {
         loader.put(Tables.KEY, Revision.key(revision, 0), new byte[0]);
         loader.put(Tables.META, SCHEDULED_COMPACTION.getBytes(US_ASCII), Revision.key(revision, 0));
     }
 
-    private void fill(EngineLoader loader, LongConsumer leftBytes) throws IOException {
+    private void fill(BackendLoader loader, LongConsumer leftBytes) throws IOException {
         SavedState whole = null;
         SavedState next = null;
         try {
@@ -235,7 +235,7 @@ public final class Restore {
     }
 
     /** Copies the part's new key rows up to the target revision. Returns false if it has rows beyond the target. */
-    private boolean putChanges(EngineLoader loader, SavedState part, LongConsumer leftBytes) throws IOException {
+    private boolean putChanges(BackendLoader loader, SavedState part, LongConsumer leftBytes) throws IOException {
         long before = lastRevision;
         long[] left = {part.database().sizeBytes()};
         boolean[] isWhole = {true};
@@ -279,7 +279,7 @@ public final class Restore {
         }
     }
 
-    private void putUnversioned(EngineLoader loader, SavedState before, SavedState after) throws IOException {
+    private void putUnversioned(BackendLoader loader, SavedState before, SavedState after) throws IOException {
         UnversionedRows unversioned = new UnversionedRows(before, after, toRevision);
         unversioned.warning().ifPresent(warnings::add);
         for (Table table : UNVERSIONED_TABLES) {
@@ -292,7 +292,7 @@ public final class Restore {
             if (table.equals(Tables.META)) {
                 BackupLineage lineage =
                         before.lineage().toBuilder().addAllTimelines(replaced).build();
-                rows.keySet().removeIf(key -> LEFT_OUT.contains(key.toStringUtf8()));
+                rows.keySet().removeIf(key -> OMITTED_META_KEYS.contains(key.toStringUtf8()));
                 replace(rows, FINISHED_COMPACTION, finishedCompaction);
                 replace(rows, EncryptionStore.ROW_KEY, restoredEncryption().toByteString());
                 replace(

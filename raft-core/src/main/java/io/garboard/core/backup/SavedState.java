@@ -52,7 +52,7 @@ public final class SavedState implements Closeable {
     /** A database's size is a multiple of this, so a remainder of 32 bytes shows that a digest is appended. */
     private static final int PAGE_MULTIPLE = 512;
 
-    private static final int PIECE_BYTES = 1 << 20;
+    private static final int CHUNK_BYTES = 1 << 20;
     private static final int REVISION_BYTES = Revision.key(0, 0).length;
 
     /**
@@ -138,10 +138,10 @@ public final class SavedState implements Closeable {
                         path + " has no hash at its end: it is truncated, or was copied from a data directory; in"
                                 + " that case use --skip-hash-check");
             }
-            MessageDigest sha256 = PagePieces.sha256();
-            ByteBuffer buffer = ByteBuffer.allocate(PIECE_BYTES);
+            MessageDigest sha256 = PageChunker.sha256();
+            ByteBuffer buffer = ByteBuffer.allocate(CHUNK_BYTES);
             while (left > 0) {
-                buffer.clear().limit((int) Math.min(left, PIECE_BYTES));
+                buffer.clear().limit((int) Math.min(left, CHUNK_BYTES));
                 int length = channel.read(buffer);
                 if (length < 0) {
                     throw new IOException(path + " was truncated while being read");
@@ -322,11 +322,11 @@ public final class SavedState implements Closeable {
     }
 
     private void write(FileChannel file, long pages, Rewriting rewriting) throws IOException {
-        PagePieces pieces = new PagePieces(PIECE_BYTES, piece -> write(file, piece));
-        BoltWriter writer = BoltWriter.write(pieces, pages);
+        PageChunker chunker = new PageChunker(CHUNK_BYTES, chunk -> write(file, chunk));
+        BoltWriter writer = BoltWriter.write(chunker, pages);
         copy(writer, rewriting);
         writer.finish();
-        write(file, ByteBuffer.wrap(pieces.finish()));
+        write(file, ByteBuffer.wrap(chunker.finish()));
         file.force(true);
     }
 
@@ -341,7 +341,7 @@ public final class SavedState implements Closeable {
             writer.beginBucket(bucket);
             database.read(bucket, (key, value) -> {
                 boolean isKey = bucket.equals(Tables.KEY.name());
-                boolean isVersion = bucket.equals(Tables.CLUSTER.name()) && ClusterMembership.isVersion(key);
+                boolean isVersion = bucket.equals(Tables.CLUSTER.name()) && ClusterMembership.isVersionKey(key);
                 boolean isEncryption =
                         bucket.equals(Tables.META.name()) && new String(key, US_ASCII).equals(EncryptionStore.ROW_KEY);
                 if (!isVersion && !bucket.equals(Tables.ALARM.name()) && !isEncryption) {
@@ -358,10 +358,10 @@ public final class SavedState implements Closeable {
      *
      * @return the last revision in the file
      */
-    public long fill(StateMachineStorage engine, long bumpRevisions, LongConsumer leftBytes)
+    public long fill(StateMachineStorage backend, long bumpRevisions, LongConsumer leftBytes)
             throws IOException, StorageException {
         Restore restore = new Restore(List.of(() -> this), Long.MAX_VALUE);
-        return (Files.isDirectory(path) ? restore.importing() : restore).into(engine, bumpRevisions, leftBytes);
+        return (Files.isDirectory(path) ? restore.importing() : restore).into(backend, bumpRevisions, leftBytes);
     }
 
     BoltFile database() {

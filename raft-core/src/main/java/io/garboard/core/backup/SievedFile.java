@@ -28,7 +28,7 @@ public record SievedFile(SavedState state, ByteString sha256) {
             String name, InputStream content, Predicate<ByteString> wanted, BoltSieve.Storage storage)
             throws IOException {
         try {
-            MessageDigest digest = PagePieces.sha256();
+            MessageDigest digest = PageChunker.sha256();
             BoltSource pages = BoltSieve.of(
                     new DigestInputStream(content, digest), (key, row) -> isNeeded(key, row, wanted), storage);
             ByteString sha256 = ByteString.copyFrom(digest.digest());

@@ -7,8 +7,8 @@ import io.garboard.core.command.BackupLineage;
 import io.garboard.core.command.EncryptionState;
 import io.garboard.core.encryption.EncryptionStore;
 import io.garboard.core.service.SnapshotInfo;
+import io.garboard.core.storage.BackendView;
 import io.garboard.core.storage.ChecksummedStorage;
-import io.garboard.core.storage.EngineView;
 import io.garboard.core.storage.LocalRows;
 import io.garboard.core.storage.Tables;
 import io.garboard.spi.storage.ReadView;
@@ -28,10 +28,10 @@ final class SnapshotInfoReader {
 
     private SnapshotInfoReader() {}
 
-    static SnapshotInfo read(EngineView engine) throws StorageException, IOException {
-        ReadView view = engine.view();
+    static SnapshotInfo read(BackendView backend) throws StorageException, IOException {
+        ReadView view = backend.view();
         return new SnapshotInfo(
-                engine.applied().index(),
+                backend.applied().index(),
                 digest(view),
                 EncryptionState.parseFrom(meta(view, EncryptionStore.ROW_KEY)),
                 BackupLineage.parseFrom(meta(view, LineageStore.ROW_KEY)));
@@ -43,7 +43,7 @@ final class SnapshotInfoReader {
 
     /** Hashes all unversioned rows except bookkeeping, so that new kinds of state are backed up by default. */
     private static ByteString digest(ReadView view) throws StorageException {
-        MessageDigest digest = PagePieces.sha256();
+        MessageDigest digest = PageChunker.sha256();
         for (Table table : Restore.UNVERSIONED_TABLES) {
             try (RowCursor rows = view.scan(table, new byte[0], null)) {
                 while (rows.next()) {

@@ -38,7 +38,7 @@ final class StateCopy implements ValueTarget {
     /** The revision of a store that has never been written to. */
     private static final long FIRST_REVISION = 1;
 
-    private static final byte[] CONSENSUS = "confState".getBytes(US_ASCII);
+    private static final byte[] CONF_STATE_KEY = "confState".getBytes(US_ASCII);
 
     private final ReadView view;
     private final BoltWriter writer;
@@ -74,7 +74,7 @@ final class StateCopy implements ValueTarget {
                 if (current != null && current.next()) {
                     key = current.key();
                     if (BY_NAME.get(next - 1).equals(Tables.CLUSTER)
-                            && (ClusterMembership.isAboutLog(key) || ClusterMembership.isVersion(key))) {
+                            && (ClusterMembership.isLogMetadataKey(key) || ClusterMembership.isVersionKey(key))) {
                         continue;
                     }
                     lastRevision = BY_NAME.get(next - 1).equals(Tables.KEY) ? Revision.mainOf(key) : lastRevision;
@@ -126,14 +126,16 @@ final class StateCopy implements ValueTarget {
                 }
             }
         }
-        rows.put(CONSENSUS, consensus(ClusterMembership.raftMembership(view)).getBytes(US_ASCII));
+        rows.put(
+                CONF_STATE_KEY,
+                confStateJson(ClusterMembership.raftMembership(view)).getBytes(US_ASCII));
         for (var row : rows.entrySet()) {
             writer.put(row.getKey(), row.getValue().length).put(row.getValue());
         }
     }
 
     /** Encodes the membership as JSON, the way etcd stores Raft's ConfState. */
-    private static String consensus(Membership membership) {
+    private static String confStateJson(Membership membership) {
         return "{\"voters\":" + numbers(membership.voters())
                 + (membership.learners().isEmpty() ? "" : ",\"learners\":" + numbers(membership.learners()))
                 + ",\"auto_leave\":false}";
@@ -142,7 +144,6 @@ final class StateCopy implements ValueTarget {
     private static String numbers(List<Long> ids) {
         return ids.stream().map(Long::toUnsignedString).collect(Collectors.joining(",", "[", "]"));
     }
-
 
     @Override
     public ByteBuffer room(int sizeBytes) {

@@ -11,7 +11,7 @@ import java.nio.file.Path;
 
 /** Saves the backend of a stopped member as a snapshot file. */
 public final class StoppedMember {
-    private static final int PIECE_BYTES = 1 << 20;
+    private static final int CHUNK_BYTES = 1 << 20;
 
     private StoppedMember() {}
 
@@ -20,13 +20,13 @@ public final class StoppedMember {
         long pages = copy(view, BoltWriter.measure());
         try (OutputStream out = Files.newOutputStream(file)) {
             var channel = Channels.newChannel(out);
-            PagePieces pieces = new PagePieces(PIECE_BYTES, piece -> {
-                while (piece.hasRemaining()) {
-                    channel.write(piece);
+            PageChunker chunker = new PageChunker(CHUNK_BYTES, chunk -> {
+                while (chunk.hasRemaining()) {
+                    channel.write(chunk);
                 }
             });
-            var unused = copy(view, BoltWriter.write(pieces, pages));
-            out.write(pieces.finish());
+            var unused = copy(view, BoltWriter.write(chunker, pages));
+            out.write(chunker.finish());
         }
     }
 

@@ -53,13 +53,13 @@ public interface AutoCompaction {
     final class Periodic implements AutoCompaction {
 
         private static final Duration INTERVAL_MAX = Duration.ofHours(1);
-        private static final int NOTES_PER_INTERVAL = 10;
+        private static final int SAMPLES_PER_INTERVAL = 10;
 
-        private final Duration noteInterval;
+        private final Duration sampleInterval;
         private final long compactIntervalNanos;
         private final long periodNanos;
-        private final int notesMax;
-        private final ArrayDeque<Long> notes = new ArrayDeque<>();
+        private final int samplesMax;
+        private final ArrayDeque<Long> samples = new ArrayDeque<>();
         private boolean started;
         private long lastSuccessNanos;
         private long pendingNanos;
@@ -73,16 +73,16 @@ public interface AutoCompaction {
                 throw new IllegalArgumentException("compaction period: " + period + " (expected: >= 1ms)");
             }
             Duration compactInterval = period.compareTo(INTERVAL_MAX) > 0 ? INTERVAL_MAX : period;
-            this.noteInterval = compactInterval.dividedBy(NOTES_PER_INTERVAL);
+            this.sampleInterval = compactInterval.dividedBy(SAMPLES_PER_INTERVAL);
             this.compactIntervalNanos = compactInterval.toNanos();
             this.periodNanos = period.toNanos();
-            this.notesMax = (int) (period.toNanos() / noteInterval.toNanos()) + 1;
+            this.samplesMax = (int) (period.toNanos() / sampleInterval.toNanos()) + 1;
             this.waitNanos = periodNanos;
         }
 
         @Override
         public Duration interval() {
-            return noteInterval;
+            return sampleInterval;
         }
 
         @Override
@@ -91,14 +91,14 @@ public interface AutoCompaction {
                 started = true;
                 lastSuccessNanos = nowNanos;
             }
-            notes.add(currentRevision);
-            if (notes.size() > notesMax) {
-                notes.remove();
+            samples.add(currentRevision);
+            if (samples.size() > samplesMax) {
+                samples.remove();
             }
             if (nowNanos - lastSuccessNanos < waitNanos) {
                 return NONE;
             }
-            long target = notes.getFirst();
+            long target = samples.getFirst();
             if (target == lastRevision) {
                 return NONE;
             }

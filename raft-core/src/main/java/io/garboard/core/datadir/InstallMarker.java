@@ -32,10 +32,10 @@ public final class InstallMarker {
         Path temporary = dir.path(Name.SNAP).resolve(Name.INSTALL.text() + ".tmp");
         try (DiskFile file = dir.disk().create(temporary)) {
             file.write(bytes, 0);
-            file.force();
+            file.fsync();
         }
         dir.disk().rename(temporary, dir.path(Name.INSTALL));
-        dir.disk().forceDirectory(dir.path(Name.SNAP));
+        dir.disk().fsyncDirectory(dir.path(Name.SNAP));
     }
 
     /** Returns the snapshot's log position, or null if there is no marker. */

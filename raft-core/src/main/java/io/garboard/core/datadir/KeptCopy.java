@@ -9,7 +9,7 @@ import java.util.stream.Collectors;
  *
  * @param temporary whether the copy is deleted when the repair that made it completes, rather than by an operator
  */
-public record KeptCopy(int number, DataDir dir, boolean hasEngine, boolean hasWal, boolean temporary) {
+public record KeptCopy(int number, DataDir dir, boolean hasBackend, boolean hasWal, boolean temporary) {
 
     /** Returns the copy's root directory, and its WAL directory if that is separate. */
     public List<Path> directories() {
@@ -20,7 +20,7 @@ public record KeptCopy(int number, DataDir dir, boolean hasEngine, boolean hasWa
     public String describe() {
         String where = directories().stream().map(Path::toString).collect(Collectors.joining(" and "))
                 + (temporary ? " is kept until the repair is complete. " : " is kept until you delete it. ");
-        if (!hasEngine) {
+        if (!hasBackend) {
             return where + "It has a WAL and no backend: see restarts.md#kept-copies";
         }
         return where + "To read it, copy it elsewhere and run "

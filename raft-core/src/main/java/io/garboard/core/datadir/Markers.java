@@ -2,7 +2,7 @@ package io.garboard.core.datadir;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.garboard.core.membership.HistoryOrigin;
+import io.garboard.core.membership.ClusterOrigin;
 import io.garboard.core.raft.LogPosition;
 import io.garboard.core.wal.Disk;
 import io.garboard.core.wal.MarkerFiles;
@@ -110,7 +110,7 @@ public record Markers(DataDir dir) {
 
     public void addSwitch(String values) throws IOException {
         dir.add(Name.SWITCHING, values);
-        dir.disk().forceDirectory(dir.path(Name.MEMBER));
+        dir.disk().fsyncDirectory(dir.path(Name.MEMBER));
     }
 
     /** Returns whether a kept copy has a WAL that ended before its backend's applied index, so writes may be lost. */
@@ -255,13 +255,13 @@ public record Markers(DataDir dir) {
             files().add(Name.STARTED.text() + Long.toHexString(memberId));
         }
 
-        public HistoryOrigin origin() throws IOException {
+        public ClusterOrigin origin() throws IOException {
             return files().suffixes(Name.ORIGIN.text()).stream()
-                    .map(HistoryOrigin::parse)
-                    .reduce(HistoryOrigin.UNKNOWN, HistoryOrigin::or);
+                    .map(ClusterOrigin::parse)
+                    .reduce(ClusterOrigin.UNKNOWN, ClusterOrigin::or);
         }
 
-        public void addOrigin(HistoryOrigin origin) throws IOException {
+        public void addOrigin(ClusterOrigin origin) throws IOException {
             files().add(Name.ORIGIN.text() + origin);
         }
 
@@ -292,7 +292,7 @@ public record Markers(DataDir dir) {
         }
 
         /** Deletes the markers that describe the previous WAL, before a new one is created here. Keeps exclusions. */
-        public void clearHistory() throws IOException {
+        public void clearForNewWal() throws IOException {
             for (Name prefix :
                     List.of(Name.WAL_ID, Name.OWNER, Name.PURGED, Name.STARTED, Name.ORIGIN, Name.IMPORTED_AT)) {
                 files().removeAll(prefix.text());

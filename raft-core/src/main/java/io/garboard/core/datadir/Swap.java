@@ -88,12 +88,12 @@ public record Swap(DataDir dir) {
 
     /** Renames a restored member's directory into place. There must be no member there yet. */
     public void commitMember() throws IOException {
-        dir.disk().forceDirectory(dir.path(Name.UNFINISHED));
+        dir.disk().fsyncDirectory(dir.path(Name.UNFINISHED));
         move(dir.path(Name.UNFINISHED), dir.path(Name.MEMBER));
     }
 
     /** Renames a restored backend into place. Call after {@link #setAside}. */
-    public void commitEngine(Path staged) throws IOException {
+    public void commitBackend(Path staged) throws IOException {
         move(staged, dir.path(Name.STORAGE));
     }
 
@@ -135,7 +135,7 @@ public record Swap(DataDir dir) {
     }
 
     /** Deletes the previous backend and the INSTALL marker. Call once the WAL is reset to follow the snapshot. */
-    public void snapshotIsInWal() throws IOException {
+    public void completeSnapshotInstall() throws IOException {
         delete(Name.PREVIOUS);
         dir.remove(Name.INSTALL);
     }
@@ -206,7 +206,7 @@ public record Swap(DataDir dir) {
             for (String name : files) {
                 copyFile(dir.wal().resolve(name), copy.wal().resolve(name));
             }
-            dir.disk().forceDirectory(copy.wal());
+            dir.disk().fsyncDirectory(copy.wal());
         } catch (IOException e) {
             throw abandon(copy, e);
         }
@@ -232,7 +232,7 @@ public record Swap(DataDir dir) {
             for (long position = 0; source.read(buffer.clear(), position) > 0; position += buffer.limit()) {
                 target.write(buffer.flip(), position);
             }
-            target.force();
+            target.fsync();
         }
     }
 
@@ -317,7 +317,7 @@ public record Swap(DataDir dir) {
             dir.disk().rename(from.wal().resolve(name), to.wal().resolve(name));
         }
         for (Path directory : List.of(to.wal(), from.wal(), to.path(Name.MEMBER), from.path(Name.MEMBER))) {
-            dir.disk().forceDirectory(directory);
+            dir.disk().fsyncDirectory(directory);
         }
     }
 
@@ -329,8 +329,8 @@ public record Swap(DataDir dir) {
             dir.disk().deleteTree(dir.path(part));
             dir.disk().createDirectories(dir.path(part));
         }
-        dir.disk().forceDirectory(dir.wal());
-        dir.disk().forceDirectory(dir.path(Name.MEMBER));
+        dir.disk().fsyncDirectory(dir.wal());
+        dir.disk().fsyncDirectory(dir.path(Name.MEMBER));
     }
 
     /** Prepares an empty directory for a kept copy, numbered above every copy that holds data. */
@@ -357,7 +357,7 @@ public record Swap(DataDir dir) {
         dir.disk().createDirectories(copy.path(Name.MEMBER));
         dir.disk().createDirectories(copy.wal());
         for (Path directory : List.of(copy.path(Name.MEMBER), copy.root(), dir.path(Name.MEMBER), dir.wal())) {
-            dir.disk().forceDirectory(directory);
+            dir.disk().fsyncDirectory(directory);
         }
     }
 
@@ -400,32 +400,32 @@ public record Swap(DataDir dir) {
         Path temporary = dir.path(Name.MEMBER).resolve(Name.MEMBERS.text() + ".tmp");
         try (DiskFile file = dir.disk().create(temporary)) {
             file.write(ByteBuffer.wrap(content), 0);
-            file.force();
+            file.fsync();
         }
         dir.disk().rename(temporary, dir.path(Name.MEMBERS));
-        dir.disk().forceDirectory(dir.path(Name.MEMBER));
+        dir.disk().fsyncDirectory(dir.path(Name.MEMBER));
     }
 
     /** Renames and fsyncs both parent directories. Fails if the target is a directory that is not empty. */
     private void move(Path from, Path to) throws IOException {
         dir.disk().rename(from, to);
-        dir.disk().forceDirectory(Objects.requireNonNull(to.toAbsolutePath().getParent()));
-        dir.disk().forceDirectory(Objects.requireNonNull(from.toAbsolutePath().getParent()));
+        dir.disk().fsyncDirectory(Objects.requireNonNull(to.toAbsolutePath().getParent()));
+        dir.disk().fsyncDirectory(Objects.requireNonNull(from.toAbsolutePath().getParent()));
     }
 
-    private void delete(Name engine) throws IOException {
-        if (dir.has(engine)) {
+    private void delete(Name backend) throws IOException {
+        if (dir.has(backend)) {
             // Make the replacement durable first: the process that renamed it may have died before the fsync.
-            dir.disk().forceDirectory(dir.path(Name.MEMBER));
-            dir.disk().deleteTree(dir.path(engine));
-            dir.disk().forceDirectory(dir.path(Name.SNAP));
+            dir.disk().fsyncDirectory(dir.path(Name.MEMBER));
+            dir.disk().deleteTree(dir.path(backend));
+            dir.disk().fsyncDirectory(dir.path(Name.SNAP));
         }
     }
 
     private void delete(DataDir copy) throws IOException {
         dir.disk().deleteTree(copy.wal());
         dir.disk().deleteTree(copy.root());
-        dir.disk().forceDirectory(dir.wal());
-        dir.disk().forceDirectory(dir.path(Name.MEMBER));
+        dir.disk().fsyncDirectory(dir.wal());
+        dir.disk().fsyncDirectory(dir.path(Name.MEMBER));
     }
 }

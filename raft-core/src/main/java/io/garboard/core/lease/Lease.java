@@ -35,7 +35,7 @@ final class Lease {
 
     private final TreeSet<byte[]> keys = new TreeSet<>(Arrays::compareUnsigned);
     private @Nullable List<Consumer<Renewal>> waiting;
-    private boolean gone;
+    private boolean revoked;
 
     Lease(long id, long ttlSeconds, long remainingTtlSeconds) {
         this.id = id;
@@ -81,7 +81,7 @@ final class Lease {
 
     /** Queues a renewal until the lease is revoked. Returns null if queued, or else the status to respond with. */
     synchronized @Nullable Status await(Consumer<Renewal> callback) {
-        if (gone) {
+        if (revoked) {
             return Status.NOT_FOUND;
         }
         if (waiting == null) {
@@ -102,7 +102,7 @@ final class Lease {
 
     /** Marks the lease as revoked, and returns the waiting renewals for the caller to complete. */
     synchronized List<Consumer<Renewal>> end() {
-        gone = true;
+        revoked = true;
         return takeWaiting();
     }
 }

@@ -151,7 +151,7 @@ public final class Lessor implements LeaseRegistry {
         }
         times.forget(lease);
         counters.revoked.increment();
-        answer(lease.end(), Status.NOT_FOUND);
+        completeRenewals(lease.end(), Status.NOT_FOUND);
         return true;
     }
 
@@ -207,7 +207,7 @@ public final class Lessor implements LeaseRegistry {
     public void demote() {
         times.demote();
         for (Lease lease : table.all()) {
-            answer(lease.takeWaiting(), Status.NOT_PRIMARY);
+            completeRenewals(lease.takeWaiting(), Status.NOT_PRIMARY);
         }
     }
 
@@ -239,9 +239,9 @@ public final class Lessor implements LeaseRegistry {
             awaitRevocation(lease, callback);
             return;
         }
-        boolean checkpointVoid = times.renew(lease, now);
+        boolean checkpointObsolete = times.renew(lease, now);
         counters.renewed.increment();
-        callback.accept(new Renewal(Status.RENEWED, lease.ttlSeconds, checkpointVoid));
+        callback.accept(new Renewal(Status.RENEWED, lease.ttlSeconds, checkpointObsolete));
     }
 
     private void awaitRevocation(Lease lease, Consumer<Renewal> callback) {
@@ -250,11 +250,11 @@ public final class Lessor implements LeaseRegistry {
             callback.accept(Renewal.of(refused));
         } else if (!times.isPrimary()) {
             // Demoted since renew() checked, so demote() may have missed this callback.
-            answer(lease.takeWaiting(), Status.NOT_PRIMARY);
+            completeRenewals(lease.takeWaiting(), Status.NOT_PRIMARY);
         }
     }
 
-    private static void answer(List<Consumer<Renewal>> waiting, Status status) {
+    private static void completeRenewals(List<Consumer<Renewal>> waiting, Status status) {
         for (Consumer<Renewal> callback : waiting) {
             callback.accept(Renewal.of(status));
         }
@@ -318,10 +318,10 @@ public final class Lessor implements LeaseRegistry {
      * The outcome of a keep-alive.
      *
      * @param ttlSeconds the lease's full TTL if RENEWED; 0 if NOT_FOUND, as in etcd's response; -1 otherwise
-     * @param checkpointVoid whether the renewal makes a checkpoint obsolete. The caller must then propose a checkpoint
+     * @param checkpointObsolete whether the renewal makes a checkpoint obsolete. The caller must then propose a checkpoint
      *     of 0, and respond only once that is applied, or the next leader would expire the lease early
      */
-    public record Renewal(Status status, long ttlSeconds, boolean checkpointVoid) {
+    public record Renewal(Status status, long ttlSeconds, boolean checkpointObsolete) {
 
         public enum Status {
             RENEWED,

@@ -68,7 +68,7 @@ final class MemberRemoval {
     }
 
     /** Stops this member at once, because a peer reports that it has lost its data. It must not vote again. */
-    void lostHistory(long otherId) {
+    void lostData(long otherId) {
         String id = Long.toHexString(memberId);
         String reason = "member " + id + " has run before, but has lost its data, according to member "
                 + Long.toHexString(otherId)

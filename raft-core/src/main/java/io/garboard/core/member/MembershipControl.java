@@ -72,7 +72,7 @@ public final class MembershipControl {
     }
 
     /** Sets fallback peer URLs by member name, which are dialed if the URLs in the membership do not respond. */
-    public void alsoDial(Map<String, List<String>> urls) {
+    public void setFallbackUrls(Map<String, List<String>> urls) {
         addresses.configured(urls);
     }
 

@@ -3,15 +3,15 @@ package io.garboard.core.member;
 import com.google.protobuf.ByteString;
 import io.garboard.core.cluster.ClusterMember;
 import io.garboard.core.error.EtcdError;
-import io.garboard.core.member.bootstrap.KnownHistory;
-import io.garboard.core.member.bootstrap.SoleFounder;
+import io.garboard.core.member.bootstrap.HandshakeState;
+import io.garboard.core.member.bootstrap.SoloBootstrap;
 import io.garboard.core.member.peers.PeerAddresses;
 import io.garboard.core.member.peers.PeerResponses;
 import io.garboard.core.member.services.MemberServices;
 import io.garboard.core.member.state.EtcdVersion;
 import io.garboard.core.member.state.MemberSnapshots;
 import io.garboard.core.membership.ClusterMembership;
-import io.garboard.core.membership.HistoryOrigin;
+import io.garboard.core.membership.ClusterOrigin;
 import io.garboard.core.mvcc.KvHash;
 import io.garboard.core.node.NodeStatus;
 import io.garboard.core.node.RaftNode;
@@ -51,8 +51,8 @@ final class PeerRequestHandler implements PeerHandler {
     private final PeerAddresses addresses;
     private final MemberRemoval removal;
     private final MemberSnapshots snapshots;
-    private final KnownHistory history;
-    private final SoleFounder founder;
+    private final HandshakeState handshakeState;
+    private final SoloBootstrap soloBootstrap;
     private final int knownFormat;
     private final MemberSoftware software;
     private final LongAdder heartbeatSendFailures = new LongAdder();
@@ -65,8 +65,8 @@ final class PeerRequestHandler implements PeerHandler {
             PeerAddresses addresses,
             MemberRemoval removal,
             MemberSnapshots snapshots,
-            KnownHistory history,
-            SoleFounder founder,
+            HandshakeState handshakeState,
+            SoloBootstrap soloBootstrap,
             int knownFormat,
             MemberSoftware software) {
         this.software = software;
@@ -77,8 +77,8 @@ final class PeerRequestHandler implements PeerHandler {
         this.addresses = addresses;
         this.removal = removal;
         this.snapshots = snapshots;
-        this.history = history;
-        this.founder = founder;
+        this.handshakeState = handshakeState;
+        this.soloBootstrap = soloBootstrap;
     }
 
     @Override
@@ -88,12 +88,12 @@ final class PeerRequestHandler implements PeerHandler {
 
     @Override
     public void unreachable(long memberId) {
-        node.unreachable(memberId);
+        node.reportUnreachable(memberId);
     }
 
     @Override
-    public void exited(long memberId) {
-        node.exited(memberId);
+    public void reportPeerExited(long memberId) {
+        node.reportPeerExited(memberId);
     }
 
     @Override
@@ -109,7 +109,7 @@ final class PeerRequestHandler implements PeerHandler {
     }
 
     @Override
-    public void introduced(PeerAddress caller) {
+    public void peerConnected(PeerAddress caller) {
         addresses.introduced(caller);
     }
 
@@ -134,32 +134,32 @@ final class PeerRequestHandler implements PeerHandler {
     }
 
     @Override
-    public boolean hasHistory() {
-        return node.hasHistory();
+    public boolean hasLeaderEntry() {
+        return node.hasLeaderEntry();
     }
 
     @Override
     public boolean isStarted(long memberId) {
-        return history.isStarted(memberId);
+        return handshakeState.isStarted(memberId);
     }
 
     @Override
-    public void lostHistory(long byMemberId) {
+    public void reportDataLost(long byMemberId) {
         // If this member has data, the report is stale: its handshake was sent before its first start was published.
-        if (!node.hasDurableHistory()) {
-            removal.lostHistory(byMemberId);
+        if (!node.hasDurableLeaderEntry()) {
+            removal.lostData(byMemberId);
         }
     }
 
     @Override
     public void calledAsMember(String authority, boolean missed) {
-        if (founder.isClaimed(authority, missed)) {
-            removal.claimed(founder.isInDoubt());
+        if (soloBootstrap.isClaimed(authority, missed)) {
+            removal.claimed(soloBootstrap.isInDoubt());
         }
     }
 
     @Override
-    public boolean misses(long memberId) {
+    public boolean expectsMember(long memberId) {
         NodeStatus status = node.status();
         // A learner never times out its leader, so its leader id does not prove that the cluster is running.
         return status.leaderId() != 0 && !status.isLearner() && isStarted(memberId);
@@ -174,9 +174,9 @@ final class PeerRequestHandler implements PeerHandler {
     public ManagedStatus.Builder importStatus() {
         ManagedStatus.Builder status = ManagedStatus.newBuilder().setState(ManagedStatus.State.RUNNING);
         for (ClusterMember member : cluster.members()) {
-            status.addMembersBuilder().setId(member.id()).setUnstarted(!history.isStarted(member.id()));
+            status.addMembersBuilder().setId(member.id()).setUnstarted(!handshakeState.isStarted(member.id()));
         }
-        LogPosition imported = history.imported();
+        LogPosition imported = handshakeState.imported();
         return imported == null
                 ? status
                 : status.setEtcdPosition(
@@ -184,13 +184,13 @@ final class PeerRequestHandler implements PeerHandler {
     }
 
     @Override
-    public HistoryOrigin origin() {
-        return history.origin();
+    public ClusterOrigin origin() {
+        return handshakeState.origin();
     }
 
     @Override
     public @Nullable PeerProgress progress() {
-        return hasHistory()
+        return hasLeaderEntry()
                 ? new PeerProgress(node.status().memberId(), origin(), node.appliedIndex(), node.position())
                 : null;
     }
@@ -206,7 +206,7 @@ final class PeerRequestHandler implements PeerHandler {
     }
 
     @Override
-    public void called(long fromMemberId, PeerRequest request, PeerCallback callback) {
+    public void handleRequest(long fromMemberId, PeerRequest request, PeerCallback callback) {
         switch (request.getBodyCase()) {
             case LEASE_RENEW -> renew(request.getLeaseRenew().getId(), callback);
             case LEASE_TIME_TO_LIVE ->
@@ -224,9 +224,9 @@ final class PeerRequestHandler implements PeerHandler {
                                 RequestContext.INTERNAL,
                                 request.getMemberPromote().getId(),
                                 to(callback, PeerResponses::members));
-            case MEMBERS -> callback.answer(PeerResponses.members(cluster.members()));
-            case VERSION -> callback.answer(version());
-            case ENCRYPTION -> callback.answer(encryption());
+            case MEMBERS -> callback.pending(PeerResponses.members(cluster.members()));
+            case VERSION -> callback.pending(version());
+            case ENCRYPTION -> callback.pending(encryption());
             case STATUS ->
                 services.maintenance()
                         .status(
@@ -235,16 +235,16 @@ final class PeerRequestHandler implements PeerHandler {
                                 to(callback, status -> PeerResponse.newBuilder()
                                         .setStatus(status)
                                         .build()));
-            case REACH -> services.links().answer(fromMemberId, request.getReach(), callback);
+            case REACH -> services.links().respond(fromMemberId, request.getReach(), callback);
             case SAVE_CHANGES ->
                 services.compactions()
                         .save(
                                 request.getSaveChanges().getRevision(),
-                                isWriter -> callback.answer(PeerResponse.newBuilder()
+                                isWriter -> callback.pending(PeerResponse.newBuilder()
                                         .setSaveChanges(PeerSaveChangesResponse.newBuilder()
                                                 .setWriter(isWriter))
                                         .build()));
-            case BODY_NOT_SET -> callback.answer(PeerResponses.refused(EtcdError.NOT_CAPABLE));
+            case BODY_NOT_SET -> callback.pending(PeerResponses.refused(EtcdError.NOT_CAPABLE));
         }
     }
 
@@ -286,7 +286,7 @@ final class PeerRequestHandler implements PeerHandler {
                         .setServer(EtcdVersion.SERVER)
                         .setCluster(cluster.clusterVersion())
                         .setGarboardVersion(software.version())
-                        .setEngine(software.engine())
+                        .setEngine(software.backend())
                         .setHealth(health)
                         .setFsyncMillis(node.fsyncMillis())
                         .addAllDisconnectedIds(services.links().disconnected())
@@ -296,7 +296,7 @@ final class PeerRequestHandler implements PeerHandler {
     }
 
     private PeerResponse encryption() {
-        PeerEncryptionResponse own = services.encryption().ownAnswer();
+        PeerEncryptionResponse own = services.encryption().localStatus();
         return own == null
                 ? PeerResponses.refused(EtcdError.NOT_CAPABLE)
                 : PeerResponse.newBuilder().setEncryption(own).build();
@@ -306,12 +306,12 @@ final class PeerRequestHandler implements PeerHandler {
         return new ResponseCallback<>() {
             @Override
             public void succeed(T response) {
-                callback.answer(form.apply(response));
+                callback.pending(form.apply(response));
             }
 
             @Override
             public void fail(EtcdError error) {
-                callback.answer(PeerResponses.refused(error));
+                callback.pending(PeerResponses.refused(error));
             }
         };
     }

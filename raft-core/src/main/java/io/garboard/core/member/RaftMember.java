@@ -6,10 +6,10 @@ import io.garboard.core.compaction.AutoCompaction;
 import io.garboard.core.datadir.Exclusion;
 import io.garboard.core.datadir.Markers;
 import io.garboard.core.error.EtcdError;
-import io.garboard.core.member.bootstrap.KnownHistory;
+import io.garboard.core.member.bootstrap.HandshakeState;
 import io.garboard.core.member.bootstrap.LogBootstrap;
 import io.garboard.core.member.bootstrap.MemberStorage;
-import io.garboard.core.member.bootstrap.SoleFounder;
+import io.garboard.core.member.bootstrap.SoloBootstrap;
 import io.garboard.core.member.monitors.AttributePublisher;
 import io.garboard.core.member.monitors.CorruptionMonitor;
 import io.garboard.core.member.monitors.PeriodicTasks;
@@ -45,8 +45,8 @@ import io.garboard.core.service.MemberReport;
 import io.garboard.core.service.PendingChanges;
 import io.garboard.core.service.WatchService;
 import io.garboard.core.snapshot.SnapshotIdentity;
+import io.garboard.core.storage.BackendScrub;
 import io.garboard.core.storage.BufferedStorage;
-import io.garboard.core.storage.EngineScrub;
 import io.garboard.core.storage.LocalRows;
 import io.garboard.core.task.HeapBudget;
 import io.garboard.core.wal.WalIdentity;
@@ -70,13 +70,13 @@ public final class RaftMember implements Member, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(RaftMember.class);
 
-    private final MemberStorage engines;
+    private final MemberStorage memberStorage;
     private final MemberState state;
     private final ReplicatedState machine;
     private final Scheduler scheduler;
     private final PeerNetwork network;
     private final MemberRemoval removal;
-    private final SoleFounder founder;
+    private final SoloBootstrap soloBootstrap;
     private final PeerAddresses addresses;
     private final MemberSnapshots snapshots;
     private final RaftNode node;
@@ -84,12 +84,12 @@ public final class RaftMember implements Member, AutoCloseable {
     private final PeerRequestHandler peers;
     private final RaftMemberMetrics metrics;
     private final CorruptionMonitor corruption;
-    private final EngineScrub scrub;
+    private final BackendScrub scrub;
 
     /**
      * Opens the state, replays the WAL and starts the loops. Does not wait for a leader.
      *
-     * @param engine an open backend with the tables of {@link io.garboard.core.storage.Tables#ALL}; closed with the
+     * @param backend an open backend with the tables of {@link io.garboard.core.storage.Tables#ALL}; closed with the
      *     member, or before this method throws
      * @param faults ends the process on a fatal error
      * @throws StorageException if the backend cannot be read
@@ -97,35 +97,35 @@ public final class RaftMember implements Member, AutoCloseable {
      */
     public static RaftMember start(
             MemberConfig config,
-            StateMachineStorage engine,
+            StateMachineStorage backend,
             AutoCompaction compaction,
             MemberObservers observers,
             FaultHandler faults)
             throws StorageException, IOException {
-        return start(config, MemberEnvironment.system(), engine, compaction, observers, faults);
+        return start(config, MemberEnvironment.system(), backend, compaction, observers, faults);
     }
 
     public static RaftMember start(
             MemberConfig config,
             MemberEnvironment environment,
-            StateMachineStorage engine,
+            StateMachineStorage backend,
             AutoCompaction compaction,
             MemberObservers observers,
             FaultHandler faults)
             throws StorageException, IOException {
-        return start(config, environment, MemberStorage.of(engine), compaction, observers, faults);
+        return start(config, environment, MemberStorage.of(backend), compaction, observers, faults);
     }
 
     /** Starts a member whose backend can be replaced by a snapshot or a rebuild. */
     public static RaftMember start(
             MemberConfig config,
             MemberEnvironment environment,
-            MemberStorage engines,
+            MemberStorage memberStorage,
             AutoCompaction compaction,
             MemberObservers observers,
             FaultHandler faults)
             throws StorageException, IOException {
-        RaftMember member = open(config, environment, engines, compaction, observers, faults);
+        RaftMember member = open(config, environment, memberStorage, compaction, observers, faults);
         try {
             // Start the network last, because incoming requests need all other components.
             environment.network().start(member.peers);
@@ -141,22 +141,23 @@ public final class RaftMember implements Member, AutoCloseable {
     private static RaftMember open(
             MemberConfig config,
             MemberEnvironment environment,
-            MemberStorage engines,
+            MemberStorage memberStorage,
             AutoCompaction compaction,
             MemberObservers observers,
             FaultHandler faults)
             throws StorageException, IOException {
         Markers.Wal markers = new Markers.Wal(environment.disk(), config.walDirectory());
         try {
-            return new RaftMember(config, environment, engines, markers, compaction, observers, (reason, cause) -> {
-                engines.failed(cause);
-                if (cause instanceof InvariantViolation violation && violation.isDivergence()) {
-                    Exclusion.DIVERGED.record(markers, config.node().memberId());
-                }
-                faults.halt(reason, cause);
-            });
+            return new RaftMember(
+                    config, environment, memberStorage, markers, compaction, observers, (reason, cause) -> {
+                        memberStorage.recordFailure(cause);
+                        if (cause instanceof InvariantViolation violation && violation.isDivergence()) {
+                            Exclusion.DIVERGED.record(markers, config.node().memberId());
+                        }
+                        faults.halt(reason, cause);
+                    });
         } catch (StorageException | IOException | RuntimeException e) {
-            engines.engine().close();
+            memberStorage.backend().close();
             throw e;
         }
     }
@@ -164,7 +165,7 @@ public final class RaftMember implements Member, AutoCloseable {
     private RaftMember(
             MemberConfig config,
             MemberEnvironment environment,
-            MemberStorage engines,
+            MemberStorage memberStorage,
             Markers.Wal markers,
             AutoCompaction compaction,
             MemberObservers observers,
@@ -174,14 +175,14 @@ public final class RaftMember implements Member, AutoCloseable {
         long startNanos = nanoClock.getAsLong();
         long self = config.node().memberId();
         WalIdentity identity = new WalIdentity(config.node().clusterId(), self);
-        this.engines = engines;
-        engines.bind(markers, identity, environment.random());
-        state = MemberState.open(config, environment, engines.engine(), observers, faults);
-        KnownHistory history;
+        this.memberStorage = memberStorage;
+        memberStorage.bind(markers, identity, environment.random());
+        state = MemberState.open(config, environment, memberStorage.backend(), observers, faults);
+        HandshakeState handshakeState;
         try {
-            history = new KnownHistory(markers, state.members());
-            history.record();
-            founder = new SoleFounder(
+            handshakeState = new HandshakeState(markers, state.members());
+            handshakeState.record();
+            soloBootstrap = new SoloBootstrap(
                     markers, state.members(), self, () -> state.store().currentRevision() <= 1);
         } catch (IOException e) {
             closeAfter(e, state);
@@ -195,25 +196,26 @@ public final class RaftMember implements Member, AutoCloseable {
         snapshots = new MemberSnapshots(
                 new SnapshotIdentity(config.node().clusterId(), self),
                 environment,
-                engines.installer(),
+                memberStorage.installer(),
                 state.storage(),
                 state.lessor(),
                 faults);
         machine = state.machine(config, nanoClock, snapshots.incoming(), () -> {
             try {
-                history.record();
+                handshakeState.record();
                 if (state.members().members().size() > 1) {
-                    founder.confirm();
+                    soloBootstrap.confirm();
                 }
             } catch (IOException e) {
                 throw new UncheckedIOException("cannot write to the WAL directory", e);
             }
             addresses.refresh();
             removal.check();
-            engines.voters(state.members().voters().size());
+            memberStorage.voters(state.members().voters().size());
         });
-        engines.voters(state.members().voters().size());
-        List<byte[]> founding = LogBootstrap.founding(config.cluster().founders());
+        memberStorage.voters(state.members().voters().size());
+        List<byte[]> bootstrapEntries =
+                LogBootstrap.bootstrapEntries(config.cluster().initialMembers());
         LeaderChangeHandler leaderChanges = new LeaderChangeHandler(config, state.headers(), state.lessor());
         NodeEnvironment nodeEnvironment = new NodeEnvironment(
                 environment.threads(),
@@ -223,21 +225,21 @@ public final class RaftMember implements Member, AutoCloseable {
                 network,
                 snapshots.sender(),
                 leaderChanges,
-                observers.walForce(),
+                observers.walFsync(),
                 observers.walWrite(),
                 faults,
                 new PeerPositionPoll(
                         network.directory(),
                         identity,
-                        history.origin(),
+                        handshakeState.origin(),
                         state.members().members(),
                         machine.applied().index()));
         try {
             if (config.cluster().forceNew()) {
                 LogBootstrap.removeOtherMembers(config, environment, machine);
-                engines.forced();
+                memberStorage.keepRepairCopies();
                 markers.readmit(Exclusion.DIVERGED, self);
-                founder.confirm();
+                soloBootstrap.confirm();
                 markers.readmit(Exclusion.CLAIMED, self);
             }
             node = environment
@@ -248,7 +250,7 @@ public final class RaftMember implements Member, AutoCloseable {
                             config.walDirectory(),
                             LogBootstrap.options(config),
                             machine,
-                            founding);
+                            bootstrapEntries);
         } catch (IOException e) {
             // Release everything, since a self-managed member's process keeps running after a failed start.
             scheduler.close();
@@ -256,7 +258,7 @@ public final class RaftMember implements Member, AutoCloseable {
             closeAfter(e, state);
             throw e;
         }
-        snapshots.joined(node);
+        snapshots.attach(node);
         state.hub().start(environment.threads());
         services = new MemberServices(config, environment, state, node, snapshots, scheduler, faults);
         peers = new PeerRequestHandler(
@@ -266,21 +268,21 @@ public final class RaftMember implements Member, AutoCloseable {
                 addresses,
                 removal,
                 snapshots,
-                history,
-                founder,
+                handshakeState,
+                soloBootstrap,
                 environment.commands().known(),
                 environment.software());
-        scrub = new EngineScrub(state.storage(), state.store().hasReadAllRows(), damage -> {
-            engines.failed(damage);
-            if (engines.isReplaceable()) {
+        scrub = new BackendScrub(state.storage(), state.store().hasReadAllRows(), damage -> {
+            memberStorage.recordFailure(damage);
+            if (memberStorage.isReplaceable()) {
                 faults.halt("the backend is corrupt: " + damage.getMessage(), damage);
             }
         });
-        metrics = new RaftMemberMetrics(node, state, services, peers, engines, snapshots, scrub);
+        metrics = new RaftMemberMetrics(node, state, services, peers, memberStorage, snapshots, scrub);
         corruption = new CorruptionMonitor(
                 services.proposals(), network, state.members(), services.maintenance(), self, config.requestMillis());
         AttributePublisher attributes = new AttributePublisher(
-                config, services.proposals(), state.members(), node::hasDurableHistory, scheduler);
+                config, services.proposals(), state.members(), node::hasDurableLeaderEntry, scheduler);
         VersionMonitor versions = new VersionMonitor(
                 services.proposals(),
                 network,
@@ -342,7 +344,7 @@ public final class RaftMember implements Member, AutoCloseable {
             // Record the corruption now, as the next start may be unable to compare. One differing peer is not enough,
             // since that peer could be the corrupt one.
             if (ids.size() > 1 && ids.size() > state.members().members().size() / 2) {
-                engines.failed(StorageException.damage("its data differs from the majority's"));
+                memberStorage.recordFailure(StorageException.damage("its data differs from the majority's"));
             }
             different.complete(ids);
         });
@@ -362,7 +364,7 @@ public final class RaftMember implements Member, AutoCloseable {
      * disk. It then stops as soon as another cluster contacts it as a member.
      */
     public boolean mayHaveLostDisk() {
-        return founder.isInDoubt();
+        return soloBootstrap.isInDoubt();
     }
 
     /** Visible for testing. */
@@ -499,12 +501,12 @@ public final class RaftMember implements Member, AutoCloseable {
         snapshots.close();
         machine.abandon();
         services.close();
-        state.storage().close(engine -> {
+        state.storage().close(backend -> {
             // Without a stored key index, the next start reads every row and handles the corruption.
-            if (scrub.hasFoundDamage()) {
-                LocalRows.delete(engine);
+            if (scrub.hasFoundCorruption()) {
+                LocalRows.delete(backend);
             } else {
-                state.store().storeIndex(engine);
+                state.store().storeIndex(backend);
             }
         });
     }

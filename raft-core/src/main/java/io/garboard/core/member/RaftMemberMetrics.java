@@ -17,7 +17,7 @@ import io.garboard.core.service.MemberMetrics;
 import io.garboard.core.service.PrefixUse;
 import io.garboard.core.service.WriteOutcomes;
 import io.garboard.core.service.WriteRefusal;
-import io.garboard.core.storage.EngineScrub;
+import io.garboard.core.storage.BackendScrub;
 import io.garboard.core.watch.WatchCounters;
 import io.garboard.spi.storage.StorageException;
 import io.garboard.spi.storage.StorageSize;
@@ -35,23 +35,23 @@ final class RaftMemberMetrics implements MemberMetrics {
     private final MemberState state;
     private final MemberServices services;
     private final PeerRequestHandler peers;
-    private final MemberStorage engines;
+    private final MemberStorage memberStorage;
     private final MemberSnapshots snapshots;
-    private final EngineScrub scrub;
+    private final BackendScrub scrub;
 
     RaftMemberMetrics(
             RaftNode node,
             MemberState state,
             MemberServices services,
             PeerRequestHandler peers,
-            MemberStorage engines,
+            MemberStorage memberStorage,
             MemberSnapshots snapshots,
-            EngineScrub scrub) {
+            BackendScrub scrub) {
         this.node = node;
         this.state = state;
         this.services = services;
         this.peers = peers;
-        this.engines = engines;
+        this.memberStorage = memberStorage;
         this.snapshots = snapshots;
         this.scrub = scrub;
     }
@@ -117,8 +117,8 @@ final class RaftMemberMetrics implements MemberMetrics {
             case WAL_STALLED -> node.hasHungFsync() ? 1 : 0;
             case APPLY_STALLED -> node.status().applyStalled() ? 1 : 0;
             case ENGINE_REBUILDING -> snapshots.isRebuilding() ? 1 : 0;
-            case ENGINE_REPLACED -> engines.replacesDamaged() ? 1 : 0;
-            case ENGINE_DAMAGED_ROWS -> scrub.damagedRows();
+            case ENGINE_REPLACED -> memberStorage.replacesCorrupt() ? 1 : 0;
+            case ENGINE_DAMAGED_ROWS -> scrub.corruptRows();
             case LOG_REPAIRED -> node.status().logRepaired() ? 1 : 0;
             case LOG_LACKS_ENTRIES -> node.status().lacksEntries() ? 1 : 0;
         };
@@ -131,7 +131,8 @@ final class RaftMemberMetrics implements MemberMetrics {
 
     @Override
     public Map<String, Long> leadershipMoves() {
-        return Arrays.stream(LeadershipMove.values()).collect(Collectors.toMap(LeadershipMove::label, node::moves));
+        return Arrays.stream(LeadershipMove.values())
+                .collect(Collectors.toMap(LeadershipMove::label, node::leadershipMoves));
     }
 
     @Override

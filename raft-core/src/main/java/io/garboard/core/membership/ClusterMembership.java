@@ -47,7 +47,7 @@ public final class ClusterMembership {
     private volatile Set<Long> removed = Set.of();
     private volatile List<String> forcedOut = List.of();
     private final int knownFormat;
-    private volatile HistoryOrigin origin = HistoryOrigin.UNKNOWN;
+    private volatile ClusterOrigin origin = ClusterOrigin.UNKNOWN;
     private volatile String clusterVersion = "";
     private volatile String downgradeTarget = "";
     private volatile int commandFormat = CommandFormat.FIRST;
@@ -76,7 +76,7 @@ public final class ClusterMembership {
         byte[] forced = view.get(Tables.CLUSTER, FORCED_OUT_KEY);
         forcedOut = forced == null ? List.of() : List.of(new String(forced, StandardCharsets.US_ASCII).split(",", -1));
         byte[] originRow = view.get(Tables.CLUSTER, ORIGIN_KEY);
-        origin = HistoryOrigin.parse(originRow == null ? null : new String(originRow, StandardCharsets.US_ASCII));
+        origin = ClusterOrigin.parse(originRow == null ? null : new String(originRow, StandardCharsets.US_ASCII));
         byte[] version = view.get(Tables.CLUSTER, CLUSTER_VERSION_KEY);
         clusterVersion = version == null ? "" : new String(version, StandardCharsets.US_ASCII);
         downgradeTarget = DowngradeJson.decode(view.get(Tables.CLUSTER, DOWNGRADE_KEY));
@@ -116,24 +116,24 @@ public final class ClusterMembership {
     }
 
     /**
-     * Sets the nonce of the cluster's {@link HistoryOrigin} if no member has ever started. Call on the apply loop,
+     * Sets the nonce of the cluster's {@link ClusterOrigin} if no member has ever started. Call on the apply loop,
      * before listing a member as started. The nonce comes from that member's log entry and needs no command of its own,
      * so this works while members are down or run an earlier release.
      */
-    public void starting(long entryNonce) {
+    public void initOriginNonce(long entryNonce) {
         if (origin.nonce() == 0 && removed.isEmpty() && members.stream().noneMatch(ClusterMember::isStarted)) {
-            origin = new HistoryOrigin(origin.restoreDigest(), entryNonce);
+            origin = new ClusterOrigin(origin.restoreDigest(), entryNonce);
             rows.put(Tables.CLUSTER, ORIGIN_KEY, origin.toString().getBytes(StandardCharsets.US_ASCII));
         }
     }
 
-    /** Writes a new {@link HistoryOrigin} for restored data, which distinguishes it from the source cluster. */
+    /** Writes a new {@link ClusterOrigin} for restored data, which distinguishes it from the source cluster. */
     public static void putOrigin(WriteBatch batch, long restoreDigest) {
-        String origin = new HistoryOrigin(restoreDigest, 0).toString();
+        String origin = new ClusterOrigin(restoreDigest, 0).toString();
         batch.put(Tables.CLUSTER, ORIGIN_KEY, origin.getBytes(StandardCharsets.US_ASCII));
     }
 
-    public HistoryOrigin origin() {
+    public ClusterOrigin origin() {
         return origin;
     }
 
@@ -187,7 +187,7 @@ public final class ClusterMembership {
      * Returns whether this key of the cluster table holds the cluster version or the downgrade target. etcd panics on a
      * version later than its own, and decides the version again if the rows are absent.
      */
-    public static boolean isVersion(byte[] clusterKey) {
+    public static boolean isVersionKey(byte[] clusterKey) {
         return Arrays.equals(clusterKey, CLUSTER_VERSION_KEY) || Arrays.equals(clusterKey, DOWNGRADE_KEY);
     }
 
@@ -263,7 +263,7 @@ public final class ClusterMembership {
      * Returns whether this key of the cluster table describes the current Raft log. Saved snapshots omit such rows,
      * since a release that supports fewer commands may restore them.
      */
-    public static boolean isAboutLog(byte[] clusterKey) {
+    public static boolean isLogMetadataKey(byte[] clusterKey) {
         return Arrays.equals(clusterKey, COMMAND_FORMAT_KEY)
                 || Arrays.equals(clusterKey, ORIGIN_KEY)
                 || Arrays.equals(clusterKey, FORCED_OUT_KEY);

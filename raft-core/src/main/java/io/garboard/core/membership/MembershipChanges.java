@@ -37,7 +37,9 @@ public final class MembershipChanges {
             case REMOVE -> known == null ? EtcdError.MEMBER_NOT_FOUND : remove(known, cluster);
             case ISOLATE -> known == null ? EtcdError.MEMBER_NOT_FOUND : null;
             case UPDATE ->
-                known == null ? EtcdError.MEMBER_NOT_FOUND : taken(change, cluster) ? EtcdError.PEER_URL_EXISTS : null;
+                known == null
+                        ? EtcdError.MEMBER_NOT_FOUND
+                        : isPeerUrlInUse(change, cluster) ? EtcdError.PEER_URL_EXISTS : null;
             case UNRECOGNIZED ->
                 throw new IllegalStateException(
                         "the WAL contains a membership change that this version does not know: start the"
@@ -50,7 +52,7 @@ public final class MembershipChanges {
         if (known != null) {
             return EtcdError.MEMBER_EXISTS;
         }
-        return taken(change, cluster) ? EtcdError.PEER_URL_EXISTS : null;
+        return isPeerUrlInUse(change, cluster) ? EtcdError.PEER_URL_EXISTS : null;
     }
 
     private static @Nullable EtcdError addLearner(
@@ -74,7 +76,7 @@ public final class MembershipChanges {
     }
 
     /** Returns whether another member has one of the change's peer URLs. */
-    private static boolean taken(MembershipChange change, ClusterMembership cluster) {
+    private static boolean isPeerUrlInUse(MembershipChange change, ClusterMembership cluster) {
         Set<String> wanted = new HashSet<>(change.getPeerUrlsList());
         return cluster.members().stream()
                 .filter(member -> member.id() != change.getMemberId())

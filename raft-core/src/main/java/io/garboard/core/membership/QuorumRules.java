@@ -24,7 +24,7 @@ public final class QuorumRules {
      * Returns whether the healthy voters remain a majority after adding a member that is not running yet. This also
      * applies to a new learner, since it is meant to become a voter. A single voter may always add a member.
      */
-    public static boolean mayAddBeside(int voters, int healthy) {
+    public static boolean hasHealthyQuorumAfterAdd(int voters, int healthy) {
         return voters == 1 || healthy >= majority(voters + 1);
     }
 

@@ -6,7 +6,7 @@ public interface OperationObserver {
     OperationObserver NONE = new OperationObserver() {};
 
     /** Records a completed request to this member. The duration includes waiting for Raft or the read index. */
-    default void answered(String operation, boolean success, long nanos) {}
+    default void requestCompleted(String operation, boolean success, long nanos) {}
 
     /** Records the execution of a committed command, whichever member proposed it. */
     default void applied(String operation, boolean success, long nanos) {}

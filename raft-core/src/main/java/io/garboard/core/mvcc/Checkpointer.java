@@ -65,7 +65,7 @@ final class Checkpointer {
     }
 
     /** Writes a full checkpoint directly to a backend that has all rows. A failure only slows the next startup. */
-    void writeAll(StateMachineStorage engine, long finishedCompactRevision) {
+    void writeAll(StateMachineStorage backend, long finishedCompactRevision) {
         WriteBatch batch = new WriteBatch();
         RowWriter writer = new RowWriter() {
             @Override
@@ -82,7 +82,7 @@ final class Checkpointer {
         try {
             while (nextKey != null) {
                 if (!advance(writer, Integer.MAX_VALUE) || batch.sizeBytes() >= COMMIT_BYTES) {
-                    engine.commit(batch);
+                    backend.commit(batch);
                     batch.clear();
                 }
             }

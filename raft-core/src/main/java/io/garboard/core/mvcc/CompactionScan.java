@@ -137,7 +137,6 @@ final class CompactionScan {
         return unreadable || indexed != null ? null : hasher().hash();
     }
 
-
     private void readAhead() {
         try {
             while (!done && ready.remainingCapacity() > 0) {

@@ -142,7 +142,7 @@ final class HashKv {
                 }
                 byte[] key = cursor.key();
                 cursor.value(row);
-                boolean kept = hasher.asksWhetherKept(key)
+                boolean kept = hasher.needsKeptCheck(key)
                         && !Revision.isTombstone(key)
                         && isLatest(snapshot.find(fields.read(row).key()), key, revision);
                 hasher.add(key, row, kept);
@@ -168,7 +168,7 @@ final class HashKv {
                 hasher.add(
                         key,
                         row,
-                        hasher.asksWhetherKept(key)
+                        hasher.needsKeptCheck(key)
                                 && kept.isKept(fields.read(row).key(), key));
             }
         }
@@ -214,15 +214,15 @@ final class HashKv {
         }
 
         /** Returns whether the row is hashed only if compaction keeps it, which the caller must then determine. */
-        boolean asksWhetherKept(byte[] key) {
+        boolean needsKeptCheck(byte[] key) {
             return Revision.mainOf(key) <= compactRevision && !nothingKept;
         }
 
-        /** Hashes or skips the next row. {@code kept} matters only if {@link #asksWhetherKept} is true. */
+        /** Hashes or skips the next row. {@code kept} matters only if {@link #needsKeptCheck} is true. */
         void add(byte[] key, KeyValueRow.Buffer row, boolean kept) throws UnreadableRowException {
             long main = Revision.mainOf(key);
             boolean leftOut = main > revision
-                    || (asksWhetherKept(key) && !kept)
+                    || (needsKeptCheck(key) && !kept)
                     || (main == compactRevision && Revision.isTombstone(key));
             if (!leftOut) {
                 crc.update(key);

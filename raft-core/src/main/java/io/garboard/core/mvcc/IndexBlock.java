@@ -121,7 +121,7 @@ final class IndexBlock {
         entry.rowBytes(in.readUInt32());
         long version = in.readUInt64();
         if (version != 0) {
-            entry.live(in.readUInt64(), version, in.readUInt64());
+            entry.markLive(in.readUInt64(), version, in.readUInt64());
         }
         return entry;
     }

@@ -116,10 +116,10 @@ final class IndexSnapshot {
     }
 
     /**
-     * Counts the keys of the range that exist at {@code atRevision}. {@code lookedAt} sees each key scanned, in no
+     * Counts the keys of the range that exist at {@code atRevision}. {@code onScanned} sees each key scanned, in no
      * particular order. It can abort the count by returning false, which makes the result meaningless.
      */
-    long count(KeyRange range, long atRevision, Visitor lookedAt) {
+    long count(KeyRange range, long atRevision, Visitor onScanned) {
         if (range.isSingle()) {
             KeyEntry entry = find(range.from());
             return entry != null && RevisionList.isLive(entry.revisions(), atRevision) ? 1 : 0;
@@ -127,23 +127,23 @@ final class IndexSnapshot {
         if (range.isEmpty()) {
             return 0;
         }
-        return atRevision >= revision ? countNow(range) : countBefore(range, atRevision, lookedAt);
+        return atRevision >= revision ? countNow(range) : countBefore(range, atRevision, onScanned);
     }
 
     /** Counts keys at an older revision by undoing later creations and deletions, if the change log has them. */
-    private long countBefore(KeyRange range, long atRevision, Visitor lookedAt) {
+    private long countBefore(KeyRange range, long atRevision, Visitor onScanned) {
         IndexSnapshot base = this;
         while (base.chunk.startRevision > atRevision) {
             Chunk older = base.chunk.older;
             if (older == null || older.end == null) {
-                return countByWalking(range, atRevision, lookedAt);
+                return countByWalking(range, atRevision, onScanned);
             }
             base = older.end;
         }
         long count = base.countNow(range);
         for (int i = base.changesSize - 1; i >= 0 && base.changes[i].main() > atRevision; i--) {
             Change change = base.changes[i];
-            if (!lookedAt.visit(change.entry())) {
+            if (!onScanned.visit(change.entry())) {
                 break;
             }
             if (range.contains(change.entry().key())) {
@@ -165,11 +165,11 @@ final class IndexSnapshot {
         return true;
     }
 
-    private long countByWalking(KeyRange range, long atRevision, Visitor lookedAt) {
+    private long countByWalking(KeyRange range, long atRevision, Visitor onScanned) {
         long[] count = new long[1];
         walk(range, false, entry -> {
             count[0] += RevisionList.isLive(entry.revisions(), atRevision) ? 1 : 0;
-            return lookedAt.visit(entry);
+            return onScanned.visit(entry);
         });
         return count[0];
     }

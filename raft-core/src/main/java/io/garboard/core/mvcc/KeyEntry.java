@@ -37,7 +37,7 @@ final class KeyEntry {
     private long leaseId;
     private int rowBytes;
 
-    /** Creates an entry with its first revision. Unless that is a tombstone, call {@link #live} next. */
+    /** Creates an entry with its first revision. Unless that is a tombstone, call {@link #markLive} next. */
     KeyEntry(byte[] key, long main, long sub, boolean tombstone) {
         this.key = key;
         this.revisions = RevisionList.of(main, sub, tombstone);
@@ -69,7 +69,7 @@ final class KeyEntry {
     }
 
     /** Sets the metadata of the key's latest version. Call after appending its revision. */
-    void live(long newCreateRevision, long newVersion, long newLeaseId) {
+    void markLive(long newCreateRevision, long newVersion, long newLeaseId) {
         VarHandle.storeStoreFence();
         createRevision = newCreateRevision;
         version = newVersion;
@@ -91,8 +91,8 @@ final class KeyEntry {
     }
 
     /** Marks the key as deleted. */
-    void dead() {
-        live(0, 0, 0);
+    void markDeleted() {
+        markLive(0, 0, 0);
     }
 
     /** Returns whether the key currently exists. Call on the apply loop. */

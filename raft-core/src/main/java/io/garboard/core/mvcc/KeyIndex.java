@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 final class KeyIndex {
 
     /** A node with fewer slots is merged with a neighbour, if the result is at most three quarters full. */
-    private static final int SMALL = IndexNode.CAPACITY / 4;
+    private static final int MERGE_THRESHOLD = IndexNode.CAPACITY / 4;
 
     private static final int MERGED_MAX = IndexNode.CAPACITY * 3 / 4;
 
@@ -98,16 +98,16 @@ final class KeyIndex {
         changes++;
         if (found == null) {
             KeyEntry entry = new KeyEntry(key, main, sub, false);
-            entry.live(main, 1, leaseId);
+            entry.markLive(main, 1, leaseId);
             insert(entry, false);
             log.add(main, entry, 1);
             return entry;
         }
         appendRevision(found, main, sub, false);
         if (found.isLive()) {
-            found.live(found.createRevision(), found.version() + 1, leaseId);
+            found.markLive(found.createRevision(), found.version() + 1, leaseId);
         } else {
-            found.live(main, 1, leaseId);
+            found.markLive(main, 1, leaseId);
             changeLive(found.key(), 1);
             log.add(main, found, 1);
         }
@@ -118,7 +118,7 @@ final class KeyIndex {
     void delete(KeyEntry entry, long main, long sub) {
         changes++;
         appendRevision(entry, main, sub, true);
-        entry.dead();
+        entry.markDeleted();
         changeLive(entry.key(), -1);
         log.add(main, entry, -1);
     }
@@ -138,7 +138,7 @@ final class KeyIndex {
         }
         if (entry == null) {
             entry = new KeyEntry(key, main, sub, false);
-            entry.live(put.createRevision(), put.version(), put.leaseId());
+            entry.markLive(put.createRevision(), put.version(), put.leaseId());
             entry.rowBytes(rowBytes);
             insert(entry, false);
             return;
@@ -146,7 +146,7 @@ final class KeyIndex {
         appendRevision(entry, main, sub, false);
         entry.rowBytes(rowBytes);
         boolean wasLive = entry.isLive();
-        entry.live(put.createRevision(), put.version(), put.leaseId());
+        entry.markLive(put.createRevision(), put.version(), put.leaseId());
         if (!wasLive) {
             changeLive(key, 1);
         }
@@ -165,7 +165,7 @@ final class KeyIndex {
         }
         appendRevision(entry, main, sub, true);
         if (entry.isLive()) {
-            entry.dead();
+            entry.markDeleted();
             changeLive(key, -1);
         }
     }
@@ -176,7 +176,7 @@ final class KeyIndex {
     }
 
     /** Finishes loading: publishes the index at {@code revision}, and starts the change log there. */
-    void loaded(long revision, long compacted) {
+    void finishLoading(long revision, long compacted) {
         log = new ChangeLog(revision, chunkChanges);
         publish(revision);
         compactedRevision = compacted;
@@ -204,13 +204,13 @@ final class KeyIndex {
      */
     void compact(KeyEntry entry, long revision) {
         long[] list = entry.revisions();
-        int kept = RevisionList.obsoleteAt(list, revision);
-        if (kept == 0) {
+        int firstKept = RevisionList.obsoleteAt(list, revision);
+        if (firstKept == 0) {
             return;
         }
         heapBytes -= entry.heapBytes();
-        entry.dropBefore(kept);
-        if (kept == RevisionList.count(list)) {
+        entry.dropBefore(firstKept);
+        if (firstKept == RevisionList.count(list)) {
             remove(entry.key());
         } else {
             heapBytes += entry.heapBytes();
@@ -240,7 +240,6 @@ final class KeyIndex {
         publishedHeapBytes = heapBytes;
         return snapshot;
     }
-
 
     /** Adds a new key. If {@code last} is set, the key is greater than all others and no search is needed. */
     private void insert(KeyEntry entry, boolean last) {
@@ -331,7 +330,7 @@ final class KeyIndex {
             parent.remove(slot);
             return true;
         }
-        if (child.size >= SMALL) {
+        if (child.size >= MERGE_THRESHOLD) {
             return false;
         }
         if (slot + 1 < parent.size && child.size + parent.children[slot + 1].size <= MERGED_MAX) {

@@ -89,8 +89,7 @@ final class KeySpaceWriter {
         return subs == 0 ? revision : revision + 1;
     }
 
-
-    Result<PutResponse> put(PutRequest request, LongFunction<ResponseHeader> headers, AnswerBudget budget)
+    Result<PutResponse> put(PutRequest request, LongFunction<ResponseHeader> headers, ResponseBudget budget)
             throws StorageException {
         if (request.getLease() != 0 && !leases.exists(request.getLease())) {
             return Result.failed(EtcdError.LEASE_NOT_FOUND);
@@ -136,12 +135,12 @@ final class KeySpaceWriter {
     }
 
     /** Executes a put that has passed {@link #check}. The caller sets the response header. */
-    PutResponse.Builder put(PutRequest request, AnswerBudget budget) throws StorageException {
+    PutResponse.Builder put(PutRequest request, ResponseBudget budget) throws StorageException {
         byte[] key = request.getKey().toByteArray();
         return put(request, key, index.find(key), budget);
     }
 
-    private PutResponse.Builder put(PutRequest request, byte[] key, @Nullable KeyEntry found, AnswerBudget budget)
+    private PutResponse.Builder put(PutRequest request, byte[] key, @Nullable KeyEntry found, ResponseBudget budget)
             throws StorageException {
         PutResponse.Builder response = PutResponse.newBuilder();
         ByteString value = request.getValue();
@@ -168,7 +167,7 @@ final class KeySpaceWriter {
     }
 
     Result<DeleteRangeResponse> deleteRange(
-            DeleteRangeRequest request, LongFunction<ResponseHeader> headers, AnswerBudget budget)
+            DeleteRangeRequest request, LongFunction<ResponseHeader> headers, ResponseBudget budget)
             throws StorageException {
         DeleteRangeResponse.Builder response = deleteRange(request, budget);
         endTxn();
@@ -176,7 +175,7 @@ final class KeySpaceWriter {
     }
 
     /** Executes a deletion. The caller sets the response header. */
-    DeleteRangeResponse.Builder deleteRange(DeleteRangeRequest request, AnswerBudget budget) throws StorageException {
+    DeleteRangeResponse.Builder deleteRange(DeleteRangeRequest request, ResponseBudget budget) throws StorageException {
         DeleteRangeResponse.Builder response = DeleteRangeResponse.newBuilder();
         List<KeyEntry> found = liveEntries(KeyRange.of(request.getKey(), request.getRangeEnd()));
         if (request.getPrevKv() && budget.allowsRead()) {
@@ -226,7 +225,6 @@ final class KeySpaceWriter {
         return true;
     }
 
-
     /**
      * Returns the apply batch's shared row reader. It sees the batch's own writes, because the buffer of pending rows
      * is rotated only between batches.
@@ -247,7 +245,6 @@ final class KeySpaceWriter {
         }
         return row;
     }
-
 
     /** @param found the key's index entry, or null if it has none */
     private void putKey(@Nullable KeyEntry found, byte[] key, ByteString value, long leaseId) {

@@ -53,7 +53,7 @@ public final class LoadedKeySpace {
             last = catchUp(view, index, checkpoint, compacted);
         }
         // The compacted revision can exceed the last row's, if compaction deleted the newest rows as tombstones.
-        index.loaded(Math.max(Math.max(1, last), compacted), compacted);
+        index.finishLoading(Math.max(Math.max(1, last), compacted), compacted);
         attachLeases(index.published(), leases);
         return new LoadedKeySpace(index, finished, scheduled, checkpoint, IndexCheckpoint.blocks(view));
     }
@@ -139,7 +139,7 @@ public final class LoadedKeySpace {
     }
 
     /** Returns whether the index came from a checkpoint, so that not every row was read. */
-    boolean wasStored() {
+    boolean isFromCheckpoint() {
         return !checkpoint.equals(IndexCheckpoint.NONE);
     }
 

@@ -4,10 +4,10 @@ import com.google.protobuf.ByteString;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.mvcc.KeyEntry.RevisionList;
 import io.garboard.core.mvcc.ReadTxn.CompactedException;
-import io.garboard.core.row.AnswerBuffer;
+import io.garboard.core.row.ResponseBuffer;
 import io.garboard.core.row.RowDecryptor;
+import io.garboard.core.storage.BackendView;
 import io.garboard.core.storage.BufferedStorage;
-import io.garboard.core.storage.EngineView;
 import io.garboard.core.storage.LocalRows;
 import io.garboard.core.task.HeapShare;
 import io.garboard.etcd.rpc.DeleteRangeRequest;
@@ -74,11 +74,11 @@ public final class MvccStore {
     public MvccStore(BufferedStorage storage, LeaseRegistry leases, long deletionBytesMax) throws StorageException {
         this.storage = storage;
         LoadedKeySpace loaded;
-        try (EngineView view = storage.openEngineView()) {
+        try (BackendView view = storage.openBackendView()) {
             loaded = LoadedKeySpace.load(view.view(), leases);
         }
         index = loaded.index();
-        hasReadAllRows = !loaded.wasStored();
+        hasReadAllRows = !loaded.isFromCheckpoint();
         compactedRevision = loaded.compactedRevision();
         writer = new KeySpaceWriter(storage, index, leases, counters, work, deletionBytesMax, loaded.revision());
         txns = new TxnExecutor(index, writer, work, () -> compactedRevision);
@@ -124,11 +124,11 @@ public final class MvccStore {
      * Writes an index checkpoint, so that the next startup need not read every row. Call last at shutdown, after the
      * apply loop has ended. Does nothing if a batch was interrupted or a compaction is in progress.
      *
-     * @param engine the backend, which must have committed all writes
+     * @param backend the backend, which must have committed all writes
      */
-    public void storeIndex(StateMachineStorage engine) {
+    public void storeIndex(StateMachineStorage backend) {
         if (!inBatch && compactor.isIdle()) {
-            checkpointer.writeAll(engine, compactor.finishedRevision());
+            checkpointer.writeAll(backend, compactor.finishedRevision());
         }
     }
 
@@ -136,11 +136,11 @@ public final class MvccStore {
      * Deletes obsolete copies of the index, and a checkpoint of fewer than {@code rowsMin} rows: after a crash, it is
      * better to read and verify such a small store in full. Call at startup, before any write.
      */
-    public void pruneCheckpoint(StateMachineStorage engine, int rowsMin) {
+    public void pruneCheckpoint(StateMachineStorage backend, int rowsMin) {
         if (checkpointer.forgetIfBelow(rowsMin)) {
-            LocalRows.delete(engine);
+            LocalRows.delete(backend);
         } else {
-            LocalRows.deleteAllButCheckpoint(engine);
+            LocalRows.deleteAllButCheckpoint(backend);
         }
     }
 
@@ -161,19 +161,19 @@ public final class MvccStore {
      *     {@link EtcdError#ANSWER_TOO_LARGE_APPLIED}. This also applies to {@link #deleteRange} and {@link #txn}
      * @return KEY_NOT_FOUND, LEASE_NOT_FOUND, TOO_MANY_REQUESTS (nothing was put) or the response with its header
      */
-    public Result<PutResponse> put(PutRequest request, LongFunction<ResponseHeader> headers, AnswerBudget budget)
+    public Result<PutResponse> put(PutRequest request, LongFunction<ResponseHeader> headers, ResponseBudget budget)
             throws StorageException {
         requireBatch(true);
         work.beginCommand();
-        return whole(writer.put(request, headers, budget), budget);
+        return failIfOverBudget(writer.put(request, headers, budget), budget);
     }
 
     /** Deletes a range of keys. The revision does not advance if no key matches. */
     public Result<DeleteRangeResponse> deleteRange(
-            DeleteRangeRequest request, LongFunction<ResponseHeader> headers, AnswerBudget budget)
+            DeleteRangeRequest request, LongFunction<ResponseHeader> headers, ResponseBudget budget)
             throws StorageException {
         requireBatch(true);
-        return whole(writer.deleteRange(request, headers, budget), budget);
+        return failIfOverBudget(writer.deleteRange(request, headers, budget), budget);
     }
 
     /**
@@ -182,15 +182,15 @@ public final class MvccStore {
      * @return the response, or an error. After KEY_NOT_FOUND, LEASE_NOT_FOUND, COMPACTED, FUTURE_REVISION,
      *     TOO_MUCH_COMPARED or TOO_MANY_REQUESTS, nothing was executed
      */
-    public Result<TxnResponse> txn(TxnRequest request, LongFunction<ResponseHeader> headers, AnswerBudget budget)
+    public Result<TxnResponse> txn(TxnRequest request, LongFunction<ResponseHeader> headers, ResponseBudget budget)
             throws StorageException {
         requireBatch(true);
         work.beginCommand();
         counters.txn();
-        return whole(txns.execute(request, headers, budget), budget);
+        return failIfOverBudget(txns.execute(request, headers, budget), budget);
     }
 
-    private static <T> Result<T> whole(Result<T> result, AnswerBudget budget) {
+    private static <T> Result<T> failIfOverBudget(Result<T> result, ResponseBudget budget) {
         return budget.isExceeded() ? Result.failed(EtcdError.ANSWER_TOO_LARGE_APPLIED) : result;
     }
 
@@ -311,8 +311,8 @@ public final class MvccStore {
     public Result<RangeResponse> range(
             RangeRequest request,
             LongFunction<ResponseHeader> headers,
-            @Nullable AnswerBuffer buffer,
-            AnswerBudget budget)
+            @Nullable ResponseBuffer buffer,
+            ResponseBudget budget)
             throws StorageException {
         counters.range();
         while (true) {
@@ -347,7 +347,7 @@ public final class MvccStore {
      *
      * @return COMPACTED, FUTURE_REVISION, TOO_MUCH_COMPARED, ANSWER_TOO_LARGE or the response with its header
      */
-    public Result<TxnResponse> readTxn(TxnRequest request, LongFunction<ResponseHeader> headers, AnswerBudget budget)
+    public Result<TxnResponse> readTxn(TxnRequest request, LongFunction<ResponseHeader> headers, ResponseBudget budget)
             throws StorageException {
         counters.txn();
         while (true) {
@@ -361,7 +361,7 @@ public final class MvccStore {
         }
     }
 
-    private ReadTxn beginRead(AnswerBudget budget) {
+    private ReadTxn beginRead(ResponseBudget budget) {
         return new ReadTxn(index.published(), storage.read(), index::compactedRevision, budget);
     }
 
@@ -421,7 +421,7 @@ public final class MvccStore {
     }
 
     /** Returns whether the key exists as of the commands executed so far. Call on the apply loop. */
-    public boolean isApplied(ByteString key) {
+    public boolean existsInAppliedState(ByteString key) {
         KeyEntry entry = index.find(key.toByteArray());
         return entry != null && entry.isLive();
     }

@@ -3,8 +3,8 @@ package io.garboard.core.mvcc;
 import com.google.protobuf.UnsafeByteOperations;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.mvcc.KeyEntry.RevisionList;
-import io.garboard.core.row.AnswerBuffer;
 import io.garboard.core.row.KeyValueRow;
+import io.garboard.core.row.ResponseBuffer;
 import io.garboard.core.row.Revision;
 import io.garboard.core.storage.RowReader;
 import io.garboard.core.storage.Tables;
@@ -58,10 +58,10 @@ final class ReadTxn implements AutoCloseable {
     private final IndexSnapshot index;
     private final RowReader rows;
     private final LongSupplier compactedRevision;
-    private final AnswerBudget budget;
+    private final ResponseBudget budget;
 
     /** @param budget limits the response, which is incomplete if the budget is exceeded; the caller must check */
-    ReadTxn(IndexSnapshot index, RowReader rows, LongSupplier compactedRevision, AnswerBudget budget) {
+    ReadTxn(IndexSnapshot index, RowReader rows, LongSupplier compactedRevision, ResponseBudget budget) {
         this.index = index;
         this.rows = rows;
         this.compactedRevision = compactedRevision;
@@ -114,14 +114,13 @@ final class ReadTxn implements AutoCloseable {
                 + ": restore the member from a backup or another member");
     }
 
-
     /**
      * Executes a range request.
      *
      * @param buffer if not null, receives the rows instead of the response, unless they need sorting or filtering
      * @return COMPACTED, FUTURE_REVISION, or the response without its header, whose revision is {@link #revision()}
      */
-    Result<RangeResponse.Builder> range(RangeRequest request, @Nullable AnswerBuffer buffer)
+    Result<RangeResponse.Builder> range(RangeRequest request, @Nullable ResponseBuffer buffer)
             throws StorageException, CompactedException {
         if (request.getRevision() > revision()) {
             return Result.failed(EtcdError.FUTURE_REVISION);
@@ -134,7 +133,7 @@ final class ReadTxn implements AutoCloseable {
         KeyRange range = KeyRange.of(request.getKey(), request.getRangeEnd());
         RangeResponse.Builder response = RangeResponse.newBuilder();
         if (request.getCountOnly()) {
-            response.setCount(index.count(range, atRevision, this::mayLookAt));
+            response.setCount(index.count(range, atRevision, this::chargeKeyVisit));
         } else {
             fill(response, request, range, atRevision, buffer);
         }
@@ -147,14 +146,14 @@ final class ReadTxn implements AutoCloseable {
             RangeRequest request,
             KeyRange range,
             long atRevision,
-            @Nullable AnswerBuffer buffer)
+            @Nullable ResponseBuffer buffer)
             throws StorageException, CompactedException {
         boolean plain = request.getSortOrder() == SortOrder.NONE && request.getSortTarget() == SortTarget.KEY;
         FoundRows found = find(range, atRevision, request);
         if (budget.isExceeded()) {
             return;
         }
-        response.setCount(found.size < found.limit ? found.size : index.count(range, atRevision, this::mayLookAt));
+        response.setCount(found.size < found.limit ? found.size : index.count(range, atRevision, this::chargeKeyVisit));
         if ((plain || isKeyAscending(request)) && !hasFilters(request)) {
             int size = (int) Math.min(found.size, limit(request));
             if (buffer != null && !request.getKeysOnly()) {
@@ -177,7 +176,7 @@ final class ReadTxn implements AutoCloseable {
         }
     }
 
-    private boolean mayLookAt(KeyEntry entry) {
+    private boolean chargeKeyVisit(KeyEntry entry) {
         budget.countKey(false);
         return !budget.isExceeded();
     }
@@ -204,7 +203,7 @@ final class ReadTxn implements AutoCloseable {
     }
 
     /** Copies the matching rows at positions {@code from} (inclusive) to {@code to} (exclusive) into the buffer. */
-    private void copy(FoundRows found, int from, int to, AnswerBuffer buffer)
+    private void copy(FoundRows found, int from, int to, ResponseBuffer buffer)
             throws StorageException, CompactedException {
         List<byte[]> keys = new ArrayList<>(to - from);
         for (int i = from; i < to; i++) {
@@ -267,7 +266,7 @@ final class ReadTxn implements AutoCloseable {
 
         final long atRevision;
         final long limit;
-        final AnswerBudget budget;
+        final ResponseBudget budget;
         long[] mains = new long[16];
         long[] subs = new long[16];
         int size;
@@ -275,7 +274,7 @@ final class ReadTxn implements AutoCloseable {
         /** The index entries of the matching keys, for keys-only reads; null if values are needed. */
         final @Nullable List<KeyEntry> entries;
 
-        FoundRows(long atRevision, long limit, boolean needsValues, AnswerBudget budget) {
+        FoundRows(long atRevision, long limit, boolean needsValues, ResponseBudget budget) {
             this.entries = needsValues ? null : new ArrayList<>();
             this.atRevision = atRevision;
             this.limit = limit;
@@ -308,12 +307,11 @@ final class ReadTxn implements AutoCloseable {
         }
     }
 
-
     /** Executes a transaction that only reads. */
     Result<TxnResponse> txn(TxnRequest request, LongFunction<ResponseHeader> headers)
             throws StorageException, CompactedException {
         TxnBranches branches = TxnBranches.decide(request, this, new EntryWork(), false);
-        if (branches.takesTooLong()) {
+        if (branches.exceedsWorkLimit()) {
             return Result.failed(EtcdError.TOO_MUCH_COMPARED);
         }
         EtcdError error = branches.firstError(request, this::check);

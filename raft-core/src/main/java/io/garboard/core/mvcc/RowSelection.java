@@ -33,7 +33,7 @@ final class RowSelection {
 
     private final RangeRequest request;
     private final long rowsMax;
-    private final AnswerBudget budget;
+    private final ResponseBudget budget;
     /** Whether rows are kept without their values, to save memory: neither the response nor the sort needs them. */
     private final boolean dropsValues;
 
@@ -42,7 +42,7 @@ final class RowSelection {
     private final List<Item> items = new ArrayList<>();
     private long admitted;
 
-    RowSelection(RangeRequest request, long rowsMax, AnswerBudget budget) {
+    RowSelection(RangeRequest request, long rowsMax, ResponseBudget budget) {
         this.request = request;
         this.rowsMax = rowsMax;
         this.budget = budget;
@@ -66,7 +66,7 @@ final class RowSelection {
     void add(byte[] row) throws StorageException {
         fields.read(row);
         if (!admits(fields.createRevision(), request.getMinCreateRevision(), request.getMaxCreateRevision())) {
-            budget.countUnwanted(row);
+            budget.countDiscarded(row);
             return;
         }
         admitted++;

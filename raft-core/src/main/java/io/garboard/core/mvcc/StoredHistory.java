@@ -43,7 +43,8 @@ final class StoredHistory implements EventHistory {
         if (fromRevision < index.compactedRevision()) {
             return null;
         }
-        Reading reading = new Reading(snapshot, Math.max(index.compactedRevision(), 0), revisionsMax, bytesMax);
+        BatchBuilder builder =
+                new BatchBuilder(snapshot, Math.max(index.compactedRevision(), 0), revisionsMax, bytesMax);
         try (RowReader rows = storage.read();
                 RowCursor cursor = rows.scan(
                         Tables.KEY,
@@ -51,10 +52,10 @@ final class StoredHistory implements EventHistory {
                         Revision.key(snapshot.revision() + 1, 0))) {
             boolean more = true;
             while (more && cursor.next()) {
-                more = reading.add(cursor.key(), cursor);
+                more = builder.add(cursor.key(), cursor);
             }
         }
-        return fromRevision < index.compactedRevision() ? null : reading.finish(fromRevision);
+        return fromRevision < index.compactedRevision() ? null : builder.finish(fromRevision);
     }
 
     /** Finds the keys through the index, so the cost depends on the size of the range, not of the revision. */
@@ -108,7 +109,7 @@ final class StoredHistory implements EventHistory {
     }
 
     /** Turns the rows scanned by one read call into a batch of events. */
-    private final class Reading {
+    private final class BatchBuilder {
         private final IndexSnapshot index;
         private final long compactedRevision;
         private final int revisionsMax;
@@ -121,7 +122,7 @@ final class StoredHistory implements EventHistory {
         private long deletionBytes;
         private boolean full;
 
-        Reading(IndexSnapshot index, long compactedRevision, int revisionsMax, long bytesMax) {
+        BatchBuilder(IndexSnapshot index, long compactedRevision, int revisionsMax, long bytesMax) {
             this.index = index;
             this.compactedRevision = compactedRevision;
             this.revisionsMax = revisionsMax;

@@ -29,30 +29,30 @@ final class TxnBranches {
     private final ReadTxn before;
     private final EntryWork work;
     /** True on the apply loop, which may take key metadata from the index. Other threads must read the rows. */
-    private final boolean writer;
+    private final boolean onApplyLoop;
 
     private final KeyValueRow fields = new KeyValueRow();
     private final BitSet succeeded = new BitSet();
-    private boolean tooLong;
+    private boolean workLimitExceeded;
     private int size;
     private int next;
 
-    private TxnBranches(ReadTxn before, EntryWork work, boolean writer) {
+    private TxnBranches(ReadTxn before, EntryWork work, boolean onApplyLoop) {
         this.before = before;
         this.work = work;
-        this.writer = writer;
+        this.onApplyLoop = onApplyLoop;
     }
 
-    /** Evaluates the comparisons, stopping at the work limit. The caller must check {@link #takesTooLong}. */
-    static TxnBranches decide(TxnRequest request, ReadTxn before, EntryWork work, boolean writer)
+    /** Evaluates the comparisons, stopping at the work limit. The caller must check {@link #exceedsWorkLimit}. */
+    static TxnBranches decide(TxnRequest request, ReadTxn before, EntryWork work, boolean onApplyLoop)
             throws StorageException, CompactedException {
-        TxnBranches branches = new TxnBranches(before, work, writer);
+        TxnBranches branches = new TxnBranches(before, work, onApplyLoop);
         branches.evaluate(request);
         return branches;
     }
 
     private void evaluate(TxnRequest request) throws StorageException, CompactedException {
-        boolean held = !tooLong && holdAll(request.getCompareList());
+        boolean held = !workLimitExceeded && holdAll(request.getCompareList());
         succeeded.set(size++, held);
         for (RequestOp op : branch(request, held)) {
             if (op.hasRequestTxn()) {
@@ -62,8 +62,8 @@ final class TxnBranches {
     }
 
     /** Returns whether the comparisons exceeded the work limit, in which case their results are invalid. */
-    boolean takesTooLong() {
-        return tooLong;
+    boolean exceedsWorkLimit() {
+        return workLimitExceeded;
     }
 
     /** Resets {@link #takeNext} to the outermost transaction. */
@@ -104,7 +104,6 @@ final class TxnBranches {
         return null;
     }
 
-
     private boolean holdAll(List<Compare> compares) throws StorageException, CompactedException {
         for (Compare compare : compares) {
             if (!holds(compare)) {
@@ -124,7 +123,7 @@ final class TxnBranches {
             return holdsForMissing(compare);
         }
         if (!work.mayCompare(before.index().count(range, before.revision()))) {
-            tooLong = true;
+            workLimitExceeded = true;
             return false;
         }
         List<KeyEntry> found = before.index().liveEntries(range);
@@ -145,9 +144,9 @@ final class TxnBranches {
 
     private boolean holds(Compare compare, KeyEntry entry) throws StorageException, CompactedException {
         if (compare.getTarget() == CompareTarget.VALUE) {
-            return decide(compare, compareValue(row(entry), compare.getValue())) && !tooLong;
+            return decide(compare, compareValue(row(entry), compare.getValue())) && !workLimitExceeded;
         }
-        return decide(compare, Long.compare(number(compare.getTarget(), entry), number(compare))) && !tooLong;
+        return decide(compare, Long.compare(number(compare.getTarget(), entry), number(compare))) && !workLimitExceeded;
     }
 
     private long number(CompareTarget target, KeyEntry entry) throws StorageException, CompactedException {
@@ -155,7 +154,7 @@ final class TxnBranches {
             long[] list = entry.revisions();
             return RevisionList.main(list, find(list));
         }
-        if (writer) {
+        if (onApplyLoop) {
             return switch (target) {
                 case VERSION -> entry.version();
                 case CREATE -> entry.createRevision();
@@ -176,7 +175,7 @@ final class TxnBranches {
         long[] list = entry.revisions();
         int at = find(list);
         byte[] row = before.row(RevisionList.main(list, at), RevisionList.sub(list, at), before.revision());
-        tooLong |= !work.mayCompare(row);
+        workLimitExceeded |= !work.mayCompare(row);
         return row;
     }
 

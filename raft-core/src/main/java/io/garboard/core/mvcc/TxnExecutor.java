@@ -36,12 +36,12 @@ final class TxnExecutor {
         this.compactedRevision = compactedRevision;
     }
 
-    Result<TxnResponse> execute(TxnRequest request, LongFunction<ResponseHeader> headers, AnswerBudget budget)
+    Result<TxnResponse> execute(TxnRequest request, LongFunction<ResponseHeader> headers, ResponseBudget budget)
             throws StorageException {
         try {
             ReadTxn before = read(budget);
             TxnBranches branches = TxnBranches.decide(request, before, work, true);
-            if (branches.takesTooLong()) {
+            if (branches.exceedsWorkLimit()) {
                 return Result.failed(EtcdError.TOO_MUCH_COMPARED);
             }
             EtcdError error = branches.firstError(
@@ -59,7 +59,7 @@ final class TxnExecutor {
         }
     }
 
-    private TxnResponse.Builder execute(TxnRequest request, TxnBranches branches, AnswerBudget budget)
+    private TxnResponse.Builder execute(TxnRequest request, TxnBranches branches, ResponseBudget budget)
             throws StorageException, CompactedException {
         boolean succeeded = branches.takeNext();
         TxnResponse.Builder response = TxnResponse.newBuilder().setSucceeded(succeeded);
@@ -69,7 +69,7 @@ final class TxnExecutor {
         return response;
     }
 
-    private ResponseOp execute(RequestOp op, TxnBranches branches, AnswerBudget budget)
+    private ResponseOp execute(RequestOp op, TxnBranches branches, ResponseBudget budget)
             throws StorageException, CompactedException {
         ResponseOp.Builder response = ResponseOp.newBuilder();
         switch (op.getRequestCase()) {
@@ -94,7 +94,7 @@ final class TxnExecutor {
         return response.build();
     }
 
-    private RangeResponse.Builder range(RangeRequest request, AnswerBudget budget)
+    private RangeResponse.Builder range(RangeRequest request, ResponseBudget budget)
             throws StorageException, CompactedException {
         Result<RangeResponse.Builder> result = read(budget).range(request, null);
         if (!result.isOk()) {
@@ -104,7 +104,7 @@ final class TxnExecutor {
     }
 
     /** Returns a view that includes the transaction's own writes. Do not close it: it shares the batch's reader. */
-    private ReadTxn read(AnswerBudget budget) {
+    private ReadTxn read(ResponseBudget budget) {
         return new ReadTxn(index.current(writer.visibleRevision()), writer.reader(), compactedRevision, budget);
     }
 

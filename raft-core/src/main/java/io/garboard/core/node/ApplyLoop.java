@@ -28,7 +28,7 @@ final class ApplyLoop {
     private static final long BATCH_BYTES = 1 << 20;
 
     /** The retry delay while the state machine has no room for more entries. */
-    private static final long ROOM_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+    private static final long APPLY_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
     /** The capacity of each input queue, in batches handed over by the Raft loop. */
     private static final int QUEUED_BATCHES = 1024;
@@ -50,7 +50,7 @@ final class ApplyLoop {
     /** Whether the state machine had no room for any entry at the last attempt. */
     private boolean waitsForRoom;
     /** Whether the waiting proposals have already been failed during the current apply stall. */
-    private boolean gaveUp;
+    private boolean stalledProposalsFailed;
 
     private final ArrayDeque<Reads> waitingReads = new ArrayDeque<>();
     private Leadership leadershipSeen = Leadership.NONE;
@@ -89,10 +89,10 @@ final class ApplyLoop {
         return !committed.isFull();
     }
 
-    /** @param here whether the calling thread may apply the batch itself if the apply loop is idle */
-    void enqueueCommitted(List<CommittedEntry> batch, boolean here) {
+    /** @param mayRunInline whether the calling thread may apply the batch itself if the apply loop is idle */
+    void enqueueCommitted(List<CommittedEntry> batch, boolean mayRunInline) {
         committed.offer(batch);
-        if (here) {
+        if (mayRunInline) {
             loop.runOrWake();
         } else {
             loop.wake();
@@ -162,15 +162,15 @@ final class ApplyLoop {
         install();
         completeReads();
         if (state.applyStalled) {
-            giveUp();
+            failStalledRequests();
         } else {
-            gaveUp = false;
+            stalledProposalsFailed = false;
         }
         long idleNanos = stateMachine.maintain();
         if (state.purgeIndex >= state.firstIndex) {
             state.durableIndex = stateMachine.durableIndex();
         }
-        return waitsForRoom ? Math.min(idleNanos, ROOM_NANOS) : idleNanos;
+        return waitsForRoom ? Math.min(idleNanos, APPLY_RETRY_NANOS) : idleNanos;
     }
 
     private void gather() {
@@ -237,10 +237,10 @@ final class ApplyLoop {
             lastReplayedIndex = 0;
             stateMachine.replayed();
         }
-        catchUp(batch.get(batch.size() - 1).term());
+        notifyIfCaughtUp(batch.get(batch.size() - 1).term());
     }
 
-    private void catchUp(long term) {
+    private void notifyIfCaughtUp(long term) {
         if (leadershipSeen.isLeader() && leadershipSeen.term() == term && termCaughtUp != term) {
             termCaughtUp = term;
             leadershipListener.caughtUp();
@@ -271,9 +271,9 @@ final class ApplyLoop {
     }
 
     /** Fails the waiting proposals and reads during an apply stall. The Raft loop adds none meanwhile. */
-    private void giveUp() {
-        if (!gaveUp) {
-            gaveUp = true;
+    private void failStalledRequests() {
+        if (!stalledProposalsFailed) {
+            stalledProposalsFailed = true;
             for (List<CommittedEntry> batch = committed.poll(); batch != null; batch = committed.poll()) {
                 gathered.addAll(batch);
             }

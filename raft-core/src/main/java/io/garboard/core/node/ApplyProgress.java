@@ -20,7 +20,7 @@ final class ApplyProgress {
     private final NodeState state;
     private final RaftCore core;
     private long appliedIndex;
-    private int ticksWithout;
+    private int ticksWithoutProgress;
 
     ApplyProgress(NodeConfig config, NodeState state, RaftCore core) {
         this.config = config;
@@ -33,16 +33,16 @@ final class ApplyProgress {
         long before = appliedIndex;
         appliedIndex = state.appliedIndex;
         boolean waits = !busy && appliedIndex == before && appliedIndex < core.commitIndex();
-        ticksWithout = waits ? ticksWithout + 1 : 0;
-        boolean stalled = ticksWithout >= (state.applyRefused ? config.electionTicks() : config.requestTicks());
+        ticksWithoutProgress = waits ? ticksWithoutProgress + 1 : 0;
+        boolean stalled = ticksWithoutProgress >= (state.applyRefused ? config.electionTicks() : config.requestTicks());
         if (stalled != state.applyStalled) {
             state.applyStalled = stalled;
             core.avoidLeading(stalled);
-            tell(stalled);
+            logStallChange(stalled);
         }
     }
 
-    private void tell(boolean stalled) {
+    private void logStallChange(boolean stalled) {
         if (stalled) {
             LOG.error(
                     "apply is stalled: appliedIndex={} commitIndex={}: requests to this member fail, and"

@@ -39,7 +39,7 @@ final class Availability {
     }
 
     /** Records the leader's commit index, even from appends that are ignored because the WAL queue is full. */
-    void heard(Message message) {
+    void onMessage(Message message) {
         if (message instanceof Message.AppendRequest append) {
             knownCommitIndex = Math.max(knownCommitIndex, append.commitIndex());
         }
@@ -52,7 +52,7 @@ final class Availability {
         boolean stalled = wal.fsyncTicks() >= electionTicks;
         if (stalled != state.walStalled) {
             state.walStalled = stalled;
-            core.walStalled(stalled);
+            core.setWalStalled(stalled);
             if (stalled) {
                 LOG.warn(
                         "a WAL fsync has not returned for an election timeout, check the disk; clients are sent to other members");
@@ -78,7 +78,7 @@ final class Availability {
     private boolean mayBeOutpaced() {
         return knownCommitIndex > commitIndexAtStall
                 || !core.hasFreshLeader()
-                || state.takesSnapshot
+                || state.receivingSnapshot
                 || wal.holdsMessages();
     }
 
@@ -98,7 +98,7 @@ final class Availability {
      * nor resends entries. The delay of three election timeouts lets accepted requests finish. Only a minority can lack
      * a committed entry, so the leader keeps its quorum.
      */
-    boolean withdraws() {
+    boolean shouldIgnoreHeartbeats() {
         return wal.fsyncTicks() >= 3L * electionTicks && state.fallsBehind && knownCommitIndex > core.durableIndex();
     }
 }

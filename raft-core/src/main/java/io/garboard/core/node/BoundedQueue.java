@@ -16,7 +16,7 @@ final class BoundedQueue<T> {
     private static final long CLOSED = 1L << 62;
 
     private final int mask;
-    private final AtomicReferenceArray<@Nullable T> places;
+    private final AtomicReferenceArray<@Nullable T> slots;
     /** The number of items ever accepted, plus the {@link #CLOSED} bit. */
     private final AtomicLong tail = new AtomicLong();
     /** The number of items ever removed. Written only by the consumer. */
@@ -26,23 +26,23 @@ final class BoundedQueue<T> {
     BoundedQueue(int capacity) {
         int size = Integer.highestOneBit(Math.max(2, capacity) - 1) << 1;
         this.mask = size - 1;
-        this.places = new AtomicReferenceArray<>(size);
+        this.slots = new AtomicReferenceArray<>(size);
     }
 
     /** Adds an item. Returns null on success, TOO_MANY_REQUESTS if the queue is full, or STOPPED if closed. */
     @Nullable
     EtcdError offer(T item) {
         while (true) {
-            long place = tail.get();
-            if ((place & CLOSED) != 0) {
+            long position = tail.get();
+            if ((position & CLOSED) != 0) {
                 return EtcdError.STOPPED;
             }
-            if (place - head.get() > mask) {
+            if (position - head.get() > mask) {
                 return EtcdError.TOO_MANY_REQUESTS;
             }
-            if (tail.compareAndSet(place, place + 1)) {
+            if (tail.compareAndSet(position, position + 1)) {
                 // Not lazySet: the item must be visible before the producer checks whether the consumer sleeps.
-                places.set((int) place & mask, item);
+                slots.set((int) position & mask, item);
                 return null;
             }
         }
@@ -51,11 +51,11 @@ final class BoundedQueue<T> {
     /** Removes and returns the oldest item, or null if there is none. Only the consumer may call this. */
     @Nullable
     T poll() {
-        long place = head.get();
-        T item = places.get((int) place & mask);
+        long position = head.get();
+        T item = slots.get((int) position & mask);
         if (item != null) {
-            places.lazySet((int) place & mask, null);
-            head.lazySet(place + 1);
+            slots.lazySet((int) position & mask, null);
+            head.lazySet(position + 1);
         }
         return item;
     }
@@ -63,7 +63,7 @@ final class BoundedQueue<T> {
     /** Returns the oldest item without removing it, or null if there is none. Only the consumer may call this. */
     @Nullable
     T peek() {
-        return places.get((int) head.get() & mask);
+        return slots.get((int) head.get() & mask);
     }
 
     boolean isEmpty() {

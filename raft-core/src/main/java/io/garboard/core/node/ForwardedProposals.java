@@ -21,7 +21,7 @@ import java.util.function.Consumer;
 final class ForwardedProposals {
 
     /** The most senders tracked per term. Each member counts once per restart and entry type. */
-    private static final int ORIGINS_MAX = 4096;
+    private static final int SOURCES_MAX = 4096;
 
     private record Source(long memberId, long incarnation, EntryType type) {}
 
@@ -29,7 +29,7 @@ final class ForwardedProposals {
 
     private final NodeConfig config;
     private final RaftCore core;
-    private final Consumer<ProposalDropped> answers;
+    private final Consumer<ProposalDropped> responses;
     private final ArrayDeque<Waiting> commands = new ArrayDeque<>();
     private final ArrayDeque<Waiting> changes = new ArrayDeque<>();
     /** The highest sequence number received from each sender in {@link #term}. */
@@ -41,10 +41,10 @@ final class ForwardedProposals {
     private long bytes;
     private long ticks;
 
-    ForwardedProposals(NodeConfig config, RaftCore core, Consumer<ProposalDropped> answers) {
+    ForwardedProposals(NodeConfig config, RaftCore core, Consumer<ProposalDropped> responses) {
         this.config = config;
         this.core = core;
-        this.answers = answers;
+        this.responses = responses;
     }
 
     void receive(ProposeRequest request) {
@@ -54,18 +54,19 @@ final class ForwardedProposals {
             return;
         }
         EntryType type = request.proposed().type();
-        ProposalGroup.Origin origin = ProposalGroup.originOf(request.proposed().data());
-        Source source = new Source(request.from(), origin.incarnation(), type);
+        ProposalGroup.GroupId groupId =
+                ProposalGroup.groupIdOf(request.proposed().data());
+        Source source = new Source(request.from(), groupId.incarnation(), type);
         Long last = lastSeen.get(source);
-        if (last != null && origin.sequence() <= last) {
+        if (last != null && groupId.sequence() <= last) {
             return;
         }
-        if (last == null && lastSeen.size() >= ORIGINS_MAX) {
+        if (last == null && lastSeen.size() >= SOURCES_MAX) {
             // Safe to reject without recording it: the map stays full in this term, so duplicates are rejected too.
             drop(request);
             return;
         }
-        lastSeen.put(source, origin.sequence());
+        lastSeen.put(source, groupId.sequence());
         if (!leads(term) || bytes >= config.limits().uncommittedBytes()) {
             drop(request);
             return;
@@ -77,11 +78,11 @@ final class ForwardedProposals {
     /** Tracks role and term changes. After losing leadership, rejects the proposals that are still queued. */
     void observe() {
         if (core.role() == RoleKind.LEADER && core.term() != term) {
-            stop();
+            rejectAll();
             lastSeen.clear();
             term = core.term();
         } else if (!leads(term)) {
-            stop();
+            rejectAll();
         }
     }
 
@@ -117,7 +118,7 @@ final class ForwardedProposals {
     }
 
     /** Rejects all queued proposals. */
-    void stop() {
+    void rejectAll() {
         commands.forEach(waiting -> drop(waiting.request));
         commands.clear();
         changes.forEach(waiting -> drop(waiting.request));
@@ -126,6 +127,6 @@ final class ForwardedProposals {
     }
 
     private void drop(ProposeRequest request) {
-        answers.accept(new ProposalDropped(request.to(), request.from(), request.term(), request.sequence()));
+        responses.accept(new ProposalDropped(request.to(), request.from(), request.term(), request.sequence()));
     }
 }

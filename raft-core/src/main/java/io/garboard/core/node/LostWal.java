@@ -56,7 +56,7 @@ record LostWal(
                 applied.index(),
                 bound.logEnd().index());
         HardState state = new HardState(bound.term(), identity.memberId(), applied.index(), bound.logEnd());
-        stateMachine.keepWal();
+        stateMachine.keepWalCopy();
         WriteAheadLog.replace(environment, directory, identity, options, applied, List.of(), state);
         return new NodeLog(WriteAheadLog.open(environment, directory, identity, options), true);
     }

@@ -12,7 +12,7 @@ import java.util.random.RandomGenerator;
  * @param threads runs the node's loops and prepares WAL files
  * @param clock monotonic nanoseconds
  * @param random randomizes election timeouts
- * @param forceDurations observes each WAL fsync ({@code etcd_disk_wal_fsync_duration_seconds})
+ * @param fsyncDurations observes each WAL fsync ({@code etcd_disk_wal_fsync_duration_seconds})
  * @param peers queried at startup if the WAL's tail is lost
  */
 public record NodeEnvironment(
@@ -23,7 +23,7 @@ public record NodeEnvironment(
         Transport transport,
         SnapshotSender snapshotSender,
         Leadership.Listener leadershipListener,
-        DurationObserver forceDurations,
+        DurationObserver fsyncDurations,
         DurationObserver writeDurations,
         FaultHandler faultHandler,
         PeerPositions peers) {}

@@ -22,14 +22,14 @@ import org.slf4j.LoggerFactory;
 /**
  * Opens, creates or repairs a member's WAL so that it is consistent with the state machine.
  *
- * @param wasDamaged whether the WAL was corrupt and had to be repaired
+ * @param wasRepaired whether the WAL was corrupt and had to be repaired
  */
-public record NodeLog(WriteAheadLog log, boolean wasDamaged) {
+public record NodeLog(WriteAheadLog log, boolean wasRepaired) {
 
     private static final Logger LOG = LoggerFactory.getLogger(NodeLog.class);
 
     /**
-     * @param founding the payloads of the configuration entries that a new cluster begins with
+     * @param bootstrapEntries the payloads of the configuration entries that a new cluster begins with
      */
     static NodeLog open(
             NodeConfig config,
@@ -37,7 +37,7 @@ public record NodeLog(WriteAheadLog log, boolean wasDamaged) {
             Path directory,
             WalOptions options,
             Executor background,
-            List<byte[]> founding,
+            List<byte[]> bootstrapEntries,
             StateMachine stateMachine)
             throws IOException {
         LogPosition applied = stateMachine.applied();
@@ -47,7 +47,7 @@ public record NodeLog(WriteAheadLog log, boolean wasDamaged) {
                 environment.disk(),
                 background,
                 environment.random(),
-                environment.forceDurations(),
+                environment.fsyncDurations(),
                 environment.writeDurations());
         boolean exists = WriteAheadLog.exists(environment.disk(), directory);
         if (!exists && applied.index() > 0) {
@@ -61,21 +61,21 @@ public record NodeLog(WriteAheadLog log, boolean wasDamaged) {
         WriteAheadLog log = opened.log;
         try {
             if (snapshot != null) {
-                catchUp(log, snapshot);
+                finishSnapshotInstall(log, snapshot);
             }
-            if (!hasOthers(stateMachine) && stateMachine.membership().isVoter(config.memberId())) {
+            if (!hasOtherVoters(stateMachine) && stateMachine.membership().isVoter(config.memberId())) {
                 skipToBackend(log, stateMachine);
             }
-            if (hasOthers(stateMachine) && applied.index() < log.firstIndex() - 1) {
+            if (hasOtherVoters(stateMachine) && applied.index() < log.firstIndex() - 1) {
                 // If a rebuild has just quarantined the corrupt backend, the WAL was copied with it.
                 if (!stateMachine.isRebuilding() || applied.index() > 0) {
-                    stateMachine.keepWal();
+                    stateMachine.keepWalCopy();
                 }
                 beginAfter(log, applied);
             }
             check(log, directory, applied);
             if (log.hardState().equals(HardState.INITIAL)) {
-                found(log, founding);
+                bootstrap(log, bootstrapEntries);
             }
         } catch (IOException | RuntimeException e) {
             log.close();
@@ -88,7 +88,7 @@ public record NodeLog(WriteAheadLog log, boolean wasDamaged) {
      * Returns whether another voter can supply missing data. The member list alone is not enough, since a backend that
      * has lost everything lists no voters.
      */
-    private static boolean hasOthers(StateMachine stateMachine) {
+    private static boolean hasOtherVoters(StateMachine stateMachine) {
         return stateMachine.isReplaceable()
                 || stateMachine.membership().voters().size() > 1;
     }
@@ -116,27 +116,27 @@ public record NodeLog(WriteAheadLog log, boolean wasDamaged) {
             }
             log.close();
             return lost.replace(directory + " lacks the applied entry " + applied.index());
-        } catch (WalCorruptException damage) {
+        } catch (WalCorruptException corruption) {
             DamagedLog rest = DamagedLog.read(environment.disk(), directory, identity, applied);
             if (rest == null || (rest.endsBeforeApplied() && !mayBeBehind)) {
                 if (!lost.isRepairable()) {
-                    throw damage;
+                    throw corruption;
                 }
-                return lost.replace(damage.finding());
+                return lost.replace(corruption.finding());
             }
-            if (rest.lacksEntries() && !hasOthers(stateMachine)) {
-                throw damage;
+            if (rest.lacksEntries() && !hasOtherVoters(stateMachine)) {
+                throw corruption;
             }
             LOG.error(
                     "WAL is corrupt, check the disk: {}. Starting a new WAL after applied index {}{}",
-                    damage.finding(),
+                    corruption.finding(),
                     applied.index(),
                     rest.lacksEntries()
                             ? "; later entries will be fetched from the other members, and until then this member"
                                     + " leads only if enough of them lack those entries too"
                             : ", and nothing is missing");
             if (rest.lacksEntries()) {
-                stateMachine.keepWal();
+                stateMachine.keepWalCopy();
             }
             WriteAheadLog.replace(environment, directory, identity, options, rest);
             return new NodeLog(WriteAheadLog.open(environment, directory, identity, options), true);
@@ -144,7 +144,7 @@ public record NodeLog(WriteAheadLog log, boolean wasDamaged) {
     }
 
     /** Resets the WAL to start after an installed snapshot, if a crash interrupted the install before that step. */
-    static void catchUp(WriteAheadLog log, LogPosition snapshot) throws IOException {
+    static void finishSnapshotInstall(WriteAheadLog log, LogPosition snapshot) throws IOException {
         boolean known = snapshot.index() < log.firstIndex()
                 || (snapshot.index() <= log.lastIndex() && log.term(snapshot.index()) == snapshot.term());
         if (!known) {
@@ -225,7 +225,7 @@ public record NodeLog(WriteAheadLog log, boolean wasDamaged) {
      * The data must be at position {@link #RESTORED}.
      *
      * @param commands encoded commands to apply on top of the data
-     * @param founding the payloads of the configuration entries that the cluster begins with
+     * @param bootstrapEntries the payloads of the configuration entries that the cluster begins with
      */
     public static void create(
             WalEnvironment environment,
@@ -233,7 +233,7 @@ public record NodeLog(WriteAheadLog log, boolean wasDamaged) {
             WalIdentity identity,
             WalOptions options,
             List<byte[]> commands,
-            List<byte[]> founding)
+            List<byte[]> bootstrapEntries)
             throws IOException {
         try (WriteAheadLog log = WriteAheadLog.create(environment, directory, identity, RESTORED, options)) {
             // Commands precede the configuration entries, so that any member that can be elected has all of them.
@@ -242,15 +242,19 @@ public record NodeLog(WriteAheadLog log, boolean wasDamaged) {
                 log.append(
                         List.of(new Entry(log.lastIndex() + 1, RESTORED.term(), EntryType.NORMAL, data)), null, false);
             }
-            found(log, founding, RESTORED.term());
+            bootstrap(log, bootstrapEntries, RESTORED.term());
         }
     }
 
     /** Creates the WAL for an initial member whose restored or imported data needs no further commands. */
     public static void create(
-            WalEnvironment environment, Path directory, WalIdentity identity, WalOptions options, List<byte[]> founding)
+            WalEnvironment environment,
+            Path directory,
+            WalIdentity identity,
+            WalOptions options,
+            List<byte[]> bootstrapEntries)
             throws IOException {
-        create(environment, directory, identity, options, List.of(), founding);
+        create(environment, directory, identity, options, List.of(), bootstrapEntries);
     }
 
     /** Creates a joining member's WAL. It gets term 1, since a blank WAL would bootstrap a new cluster. */
@@ -272,22 +276,22 @@ public record NodeLog(WriteAheadLog log, boolean wasDamaged) {
     }
 
     /** Returns the term of the bootstrap entries. Every elected leader has a higher term. */
-    static long foundingTerm(WriteAheadLog log) {
+    static long bootstrapTerm(WriteAheadLog log) {
         return log.firstIndex() <= 2 && log.lastIndex() >= 1 ? log.term(1) : 1;
     }
 
     /** Appends the configuration entries that all initial members share, as committed in term 1, like etcd. */
-    private static void found(WriteAheadLog log, List<byte[]> founding) throws IOException {
-        found(log, founding, 1);
+    private static void bootstrap(WriteAheadLog log, List<byte[]> bootstrapEntries) throws IOException {
+        bootstrap(log, bootstrapEntries, 1);
     }
 
-    private static void found(WriteAheadLog log, List<byte[]> founding, long term) throws IOException {
-        if (founding.isEmpty()) {
+    private static void bootstrap(WriteAheadLog log, List<byte[]> bootstrapEntries, long term) throws IOException {
+        if (bootstrapEntries.isEmpty()) {
             return;
         }
         List<Entry> entries = new ArrayList<>();
         long index = log.lastIndex();
-        for (byte[] payload : founding) {
+        for (byte[] payload : bootstrapEntries) {
             entries.add(new Entry(++index, term, EntryType.CONFIG, ProposalGroup.encodeChange(payload)));
         }
         log.append(entries, new HardState(term, 0, index), true);
@@ -317,7 +321,7 @@ public record NodeLog(WriteAheadLog log, boolean wasDamaged) {
                 openAlone(environment, logDirectory, identity, options.withSmallSegments(), state.applied())) {
             LogPosition snapshot = state.snapshotAheadOfLog();
             if (snapshot != null) {
-                catchUp(log, snapshot);
+                finishSnapshotInstall(log, snapshot);
             }
             skipToBackend(log, state);
             long applied = state.applied().index();
@@ -347,12 +351,12 @@ public record NodeLog(WriteAheadLog log, boolean wasDamaged) {
             throws IOException {
         try {
             return WriteAheadLog.open(environment, directory, identity, options);
-        } catch (WalCorruptException damage) {
+        } catch (WalCorruptException corruption) {
             DamagedLog rest = DamagedLog.read(environment.disk(), directory, identity, applied);
             if (rest == null || rest.endsBeforeApplied() || rest.lacksEntries()) {
-                throw damage;
+                throw corruption;
             }
-            LOG.error("WAL is corrupt, check the disk: {}. Nothing is missing", damage.finding());
+            LOG.error("WAL is corrupt, check the disk: {}. Nothing is missing", corruption.finding());
             WriteAheadLog.replace(environment, directory, identity, options, rest);
             return WriteAheadLog.open(environment, directory, identity, options);
         }

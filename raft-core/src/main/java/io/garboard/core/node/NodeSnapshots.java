@@ -67,20 +67,20 @@ final class NodeSnapshots {
         }
         SnapshotInstall snapshot = installing;
         if (snapshot != null && snapshot.equals(state.installed) && wal.isIdle()) {
-            begin(snapshot);
+            resetWalAfter(snapshot);
             installing = null;
         }
     }
 
     /** Resets the WAL to start after the snapshot that the state machine has installed. */
-    private void begin(SnapshotInstall snapshot) throws IOException {
+    private void resetWalAfter(SnapshotInstall snapshot) throws IOException {
         HardState known = core.hardState();
         log.reset(
                 new LogPosition(snapshot.index(), snapshot.term()),
                 new HardState(known.term(), known.votedFor(), snapshot.index(), known.missing()));
         state.firstIndex = log.firstIndex();
         state.lastIndex = log.lastIndex();
-        core.installed();
+        core.snapshotInstalled();
         LOG.info("WAL reset after snapshot: index={} term={}", snapshot.index(), snapshot.term());
     }
 

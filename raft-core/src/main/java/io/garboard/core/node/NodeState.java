@@ -114,7 +114,7 @@ final class NodeState {
     // Fields written outside the loops, by the snapshot receiver and the WAL purge.
 
     /** Whether a snapshot is being received, built or installed. */
-    volatile boolean takesSnapshot;
+    volatile boolean receivingSnapshot;
     /** The index up to which the WAL should drop its entries as soon as it can. */
     volatile long purgeIndex;
 
@@ -192,7 +192,7 @@ final class NodeState {
                         vote.reason().text());
             }
             if (state.lacksEntries != core.lacksEntries()) {
-                publishLack(core.lacksEntries());
+                publishLacksEntries(core.lacksEntries());
             }
             if (state.leadershipInDoubt != core.isLeadershipInDoubt()) {
                 publishDoubt(core.isLeadershipInDoubt());
@@ -220,7 +220,7 @@ final class NodeState {
             state.leadershipInDoubt = underWay;
         }
 
-        private void publishLack(boolean lacksEntries) {
+        private void publishLacksEntries(boolean lacksEntries) {
             state.lacksEntries = lacksEntries;
             if (lacksEntries) {
                 LOG.error(
@@ -254,7 +254,7 @@ final class NodeState {
 
         /** Records a tick. Counts any pause first, so that a reader that sees the new time also sees the pause. */
         @SuppressWarnings("NonAtomicVolatileUpdate") // Only the Raft loop writes the counter.
-        void ticking(long nowNanos) {
+        void recordTick(long nowNanos) {
             if (config.isPause(nowNanos - state.tickedNanos)) {
                 state.pauses++;
             }

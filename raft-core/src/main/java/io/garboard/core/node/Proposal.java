@@ -25,7 +25,7 @@ public interface Proposal {
     }
 
     /** Returns whether this is a vital write, such as a Lease renewal, which overtakes other queued proposals. */
-    default boolean isUrgent() {
+    default boolean isVital() {
         return false;
     }
 

@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * @param tick the tick of the first attempt
  * @param bytes the size of the commands, including their length prefixes
  */
-record ProposalGroup(EntryType type, Origin origin, long term, long tick, int bytes, List<Proposal> proposals) {
+record ProposalGroup(EntryType type, GroupId groupId, long term, long tick, int bytes, List<Proposal> proposals) {
 
     static final int HEADER_BYTES = 25;
 
@@ -45,9 +45,9 @@ record ProposalGroup(EntryType type, Origin origin, long term, long tick, int by
      * @param incarnation random at each startup, so that a member does not match groups from before its restart
      * @param sequence numbers the groups of one incarnation, ascending from a random start
      */
-    record Origin(long memberId, long incarnation, long sequence) {
+    record GroupId(long memberId, long incarnation, long sequence) {
 
-        static final Origin NOBODY = new Origin(0, 0, 0);
+        static final GroupId NONE = new GroupId(0, 0, 0);
     }
 
     /** Returns the proposing process's random id from an entry's data, or 0 if the data has no header. */
@@ -63,7 +63,7 @@ record ProposalGroup(EntryType type, Origin origin, long term, long tick, int by
 
     /** Encodes this group as the data of a log entry. */
     byte[] encode() {
-        byte[] data = begin(origin, bytes);
+        byte[] data = allocateWithHeader(groupId, bytes);
         CodedOutputStream output = CodedOutputStream.newInstance(data, HEADER_BYTES, bytes);
         try {
             for (Proposal proposal : proposals) {
@@ -81,7 +81,7 @@ record ProposalGroup(EntryType type, Origin origin, long term, long tick, int by
 
     /** Encodes a membership change as the data of a CONFIG entry that no caller waits for. */
     static byte[] encodeChange(byte[] change) {
-        byte[] data = begin(Origin.NOBODY, change.length);
+        byte[] data = allocateWithHeader(GroupId.NONE, change.length);
         System.arraycopy(change, 0, data, HEADER_BYTES, change.length);
         return data;
     }
@@ -89,7 +89,7 @@ record ProposalGroup(EntryType type, Origin origin, long term, long tick, int by
     /** Encodes one command as the data of an entry that no caller waits for. */
     static byte[] encodeCommand(byte[] command) {
         int bytes = CodedOutputStream.computeByteArraySizeNoTag(command);
-        byte[] data = begin(Origin.NOBODY, bytes);
+        byte[] data = allocateWithHeader(GroupId.NONE, bytes);
         try {
             CodedOutputStream.newInstance(data, HEADER_BYTES, bytes).writeByteArrayNoTag(command);
         } catch (IOException e) {
@@ -98,24 +98,24 @@ record ProposalGroup(EntryType type, Origin origin, long term, long tick, int by
         return data;
     }
 
-    private static byte[] begin(Origin origin, int bytes) {
+    private static byte[] allocateWithHeader(GroupId groupId, int bytes) {
         byte[] data = new byte[HEADER_BYTES + bytes];
         ByteBuffer header = ByteBuffer.wrap(data);
         header.put(FORMAT)
-                .putLong(origin.memberId())
-                .putLong(origin.incarnation())
-                .putLong(origin.sequence());
+                .putLong(groupId.memberId())
+                .putLong(groupId.incarnation())
+                .putLong(groupId.sequence());
         return data;
     }
 
-    /** Returns the proposer recorded in an entry's data, or {@link Origin#NOBODY} if the data is empty. */
-    static Origin originOf(byte[] data) {
+    /** Returns the proposer recorded in an entry's data, or {@link GroupId#NONE} if the data is empty. */
+    static GroupId groupIdOf(byte[] data) {
         if (data.length == 0) {
-            return Origin.NOBODY;
+            return GroupId.NONE;
         }
         checkFormat(data);
         ByteBuffer header = ByteBuffer.wrap(data);
-        return new Origin(header.getLong(1), header.getLong(9), header.getLong(17));
+        return new GroupId(header.getLong(1), header.getLong(9), header.getLong(17));
     }
 
     /** Extracts the membership change from the data of a CONFIG entry. */
@@ -200,7 +200,6 @@ record ProposalGroup(EntryType type, Origin origin, long term, long tick, int by
             bytes += group.bytes();
         }
 
-
         /**
          * Records the commit of one of this process's groups. Returns its proposals, or null if they no longer wait.
          */
@@ -208,15 +207,15 @@ record ProposalGroup(EntryType type, Origin origin, long term, long tick, int by
         List<Proposal> committed(EntryType type, long sequence, long term) {
             for (Iterator<ProposalGroup> i = groups.iterator(); i.hasNext(); ) {
                 ProposalGroup group = i.next();
-                if (group.origin().sequence() > sequence) {
+                if (group.groupId().sequence() > sequence) {
                     return null;
                 }
                 if (group.type() == type) {
                     remove(i, group);
-                    if (group.origin().sequence() == sequence && group.term() == term) {
+                    if (group.groupId().sequence() == sequence && group.term() == term) {
                         return group.proposals();
                     }
-                    overtaken(group);
+                    retryOrFail(group);
                 }
             }
             return null;
@@ -227,7 +226,7 @@ record ProposalGroup(EntryType type, Origin origin, long term, long tick, int by
             while (!groups.isEmpty() && groups.getFirst().term() < term) {
                 ProposalGroup group = groups.removeFirst();
                 bytes -= group.bytes();
-                overtaken(group);
+                retryOrFail(group);
             }
         }
 
@@ -240,8 +239,8 @@ record ProposalGroup(EntryType type, Origin origin, long term, long tick, int by
          * Retries a group that can no longer be committed. Fails it instead if a snapshot may include it, or if it is a
          * membership change, whose checks are out of date.
          */
-        private void overtaken(ProposalGroup group) {
-            if (group.type() == EntryType.NORMAL && group.origin().sequence() > unknownUpTo) {
+        private void retryOrFail(ProposalGroup group) {
+            if (group.type() == EntryType.NORMAL && group.groupId().sequence() > unknownUpTo) {
                 dropped.addLast(new Dropped(group, Long.MIN_VALUE));
             } else {
                 failure.fail(group, EtcdError.LEADER_CHANGED);
@@ -252,7 +251,7 @@ record ProposalGroup(EntryType type, Origin origin, long term, long tick, int by
         void dropped(long sequence, long term, long tick) {
             for (Iterator<ProposalGroup> i = groups.iterator(); i.hasNext(); ) {
                 ProposalGroup group = i.next();
-                if (group.origin().sequence() == sequence && group.term() == term) {
+                if (group.groupId().sequence() == sequence && group.term() == term) {
                     remove(i, group);
                     dropped.addLast(new Dropped(group, tick));
                     return;

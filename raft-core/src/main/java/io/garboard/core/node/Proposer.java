@@ -41,7 +41,7 @@ final class Proposer {
     private static final long BACKLOG_BYTES = 4 << 20;
 
     /** The capacity of the priority queue for vital writes. Any excess goes to the ordinary queue. */
-    private static final NodeConfig.Limits.Bound URGENT = new NodeConfig.Limits.Bound(4096, 2 << 20);
+    private static final NodeConfig.Limits.Bound VITAL = new NodeConfig.Limits.Bound(4096, 2 << 20);
 
     private static final Proposal[] NO_PROPOSALS = {};
 
@@ -55,7 +55,7 @@ final class Proposer {
     private long sequence;
 
     private final ProposalQueue commands;
-    private final ProposalQueue urgent = new ProposalQueue(URGENT.count());
+    private final ProposalQueue vital = new ProposalQueue(VITAL.count());
     private final ProposalQueue changes = new ProposalQueue(QUEUED_CHANGES);
 
     private final AtomicLong refusedCount = new AtomicLong();
@@ -73,10 +73,10 @@ final class Proposer {
     private int gatheredBytes;
 
     /** The bytes of vital (prioritized) writes proposed since ordinary commands last had a turn. */
-    private long urgentBytesAhead;
+    private long vitalBytesAhead;
 
     private long ticks;
-    private long ticksUrgentStuck;
+    private long ticksVitalStuck;
     private long ticksCommandsStuck;
     private long ticksChangesStuck;
 
@@ -86,7 +86,7 @@ final class Proposer {
         this.core = core;
         this.timeoutCause = timeoutCause;
         this.commands = new ProposalQueue(config.limits().queued().count());
-        this.forwarded = new ForwardedProposals(config, core, answer -> outgoing.add(answer));
+        this.forwarded = new ForwardedProposals(config, core, response -> outgoing.add(response));
         this.uncommitted = new UncommittedEntries(config.limits(), core);
         this.incarnation = random.nextLong();
         this.sequence = random.nextLong() >>> 2;
@@ -102,7 +102,7 @@ final class Proposer {
                 || state.unappliedBytes() > limits.unapplied().bytes()) {
             return refuse(command, EtcdError.TOO_MANY_REQUESTS);
         }
-        if (command.isUrgent() && !state.applyStalled && urgent.offer(command, URGENT.bytes()) == null) {
+        if (command.isVital() && !state.applyStalled && vital.offer(command, VITAL.bytes()) == null) {
             return true;
         }
         // Allow a larger queue with several voters, since a burst must then also wait for replication.
@@ -130,7 +130,7 @@ final class Proposer {
 
     /** Returns the number of accepted proposals that have no outcome yet. */
     long pendingCount() {
-        long accepted = commands.accepted() + urgent.accepted() + changes.accepted();
+        long accepted = commands.accepted() + vital.accepted() + changes.accepted();
         return Math.max(0, accepted - state.completedProposals - failedCount.get());
     }
 
@@ -151,15 +151,15 @@ final class Proposer {
     }
 
     private boolean hasCommands() {
-        return (hasUrgent() || hasOrdinary()) && mayPropose(EntryType.NORMAL);
+        return (hasVital() || hasOrdinary()) && mayPropose(EntryType.NORMAL);
     }
 
     /**
      * Returns whether a vital (prioritized) write can be proposed. Only a limited amount may bypass a full backlog, so
      * that a flood of vital writes cannot starve ordinary commands.
      */
-    private boolean hasUrgent() {
-        return !urgent.isEmpty() && (urgentBytesAhead < URGENT.bytes() || !isBacklogged());
+    private boolean hasVital() {
+        return !vital.isEmpty() && (vitalBytesAhead < VITAL.bytes() || !isBacklogged());
     }
 
     private boolean hasOrdinary() {
@@ -231,7 +231,7 @@ final class Proposer {
         }
         while (!changes.isEmpty() && mayPropose(EntryType.CONFIG)) {
             Proposal change = Objects.requireNonNull(changes.take());
-            if (begins(change)) {
+            if (beginOrCancel(change)) {
                 propose(EntryType.CONFIG, ticks, change.encodedSize(), List.of(change));
             }
         }
@@ -262,13 +262,13 @@ final class Proposer {
         boolean backlogged = isBacklogged();
         int shares = hasOrdinary() ? 2 : 1;
         gatheredBytes = 0;
-        gather(urgent, batch.count() / shares, batch.bytes() / shares);
-        urgentBytesAhead = backlogged ? urgentBytesAhead + gatheredBytes : 0;
+        gather(vital, batch.count() / shares, batch.bytes() / shares);
+        vitalBytesAhead = backlogged ? vitalBytesAhead + gatheredBytes : 0;
         if (!backlogged) {
             gather(commands, batch.count(), batch.bytes());
             ticksCommandsStuck = 0;
         }
-        ticksUrgentStuck = 0;
+        ticksVitalStuck = 0;
         if (!gathered.isEmpty()) {
             List<Proposal> proposals = Arrays.asList(gathered.toArray(NO_PROPOSALS));
             gathered.clear();
@@ -285,7 +285,7 @@ final class Proposer {
                 break;
             }
             queue.take();
-            if (begins(next)) {
+            if (beginOrCancel(next)) {
                 gatheredBytes += size;
                 gathered.add(next);
             }
@@ -293,7 +293,7 @@ final class Proposer {
     }
 
     /** Starts the proposal, or cancels it and returns false if its caller no longer waits. */
-    private boolean begins(Proposal proposal) {
+    private boolean beginOrCancel(Proposal proposal) {
         boolean wanted = proposal.begin();
         if (!wanted) {
             fail(proposal, EtcdError.REQUEST_CANCELED);
@@ -302,8 +302,8 @@ final class Proposer {
     }
 
     private void propose(EntryType type, long tick, int bytes, List<Proposal> proposals) {
-        ProposalGroup.Origin origin = new ProposalGroup.Origin(config.memberId(), incarnation, ++sequence);
-        ProposalGroup group = new ProposalGroup(type, origin, core.term(), tick, bytes, proposals);
+        ProposalGroup.GroupId groupId = new ProposalGroup.GroupId(config.memberId(), incarnation, ++sequence);
+        ProposalGroup group = new ProposalGroup(type, groupId, core.term(), tick, bytes, proposals);
         inflight.add(group);
         if (core.role() == RoleKind.LEADER) {
             append(type, group.encode());
@@ -349,13 +349,12 @@ final class Proposer {
         }
     }
 
-
     /** Handles a forwarded proposal or a rejection of one. Returns false for any other message. */
     boolean receive(Message message) {
         if (message instanceof ProposeRequest request) {
             forwarded.receive(request);
-        } else if (message instanceof ProposalDropped answer) {
-            inflight.dropped(answer.sequence(), answer.term(), ticks);
+        } else if (message instanceof ProposalDropped response) {
+            inflight.dropped(response.sequence(), response.term(), ticks);
         } else {
             return false;
         }
@@ -371,22 +370,21 @@ final class Proposer {
         return taken;
     }
 
-
     /** Returns the proposals in a committed entry if they are this member's and still waiting, otherwise null. */
     @Nullable
     List<Proposal> proposalsOf(Entry committed) {
         inflight.termCommitted(committed.term());
-        ProposalGroup.Origin origin = ProposalGroup.originOf(committed.data());
-        boolean mine = origin.memberId() == config.memberId() && origin.incarnation() == incarnation;
+        ProposalGroup.GroupId groupId = ProposalGroup.groupIdOf(committed.data());
+        boolean mine = groupId.memberId() == config.memberId() && groupId.incarnation() == incarnation;
         if (mine) {
             unapplied.addLast(new Appended(committed.index(), committed.sizeBytes()));
             unappliedBytes += committed.sizeBytes();
         }
-        return mine ? inflight.committed(committed.type(), origin.sequence(), committed.term()) : null;
+        return mine ? inflight.committed(committed.type(), groupId.sequence(), committed.term()) : null;
     }
 
     /** Forbids retrying the groups proposed so far, since an incoming snapshot may already include them. */
-    void skipsEntries() {
+    void onSnapshotInstall() {
         inflight.unknownUpTo(sequence);
     }
 
@@ -395,7 +393,7 @@ final class Proposer {
         ticks++;
         forwarded.tick();
         if (state.applyStalled) {
-            failQueued(urgent, EtcdError.TIMEOUT_APPLY_TOO_SLOW);
+            failQueued(vital, EtcdError.TIMEOUT_APPLY_TOO_SLOW);
             failQueued(commands, EtcdError.TIMEOUT_APPLY_TOO_SLOW);
             failQueued(changes, EtcdError.TIMEOUT_APPLY_TOO_SLOW);
             inflight.failAll(EtcdError.TIMEOUT_APPLY_TOO_SLOW);
@@ -405,15 +403,15 @@ final class Proposer {
             return timeoutCause.of(waitedNanos, nowNanos);
         });
         boolean isOpen = mayPropose(EntryType.NORMAL);
-        ticksUrgentStuck = failIfStuck(isOpen && (urgent.isEmpty() || hasUrgent()), urgent, ticksUrgentStuck, nowNanos);
+        ticksVitalStuck = failIfStuck(isOpen && (vital.isEmpty() || hasVital()), vital, ticksVitalStuck, nowNanos);
         ticksCommandsStuck =
                 failIfStuck(isOpen && (commands.isEmpty() || hasOrdinary()), commands, ticksCommandsStuck, nowNanos);
         ticksChangesStuck = failIfStuck(mayPropose(EntryType.CONFIG), changes, ticksChangesStuck, nowNanos);
     }
 
     /** Returns for how many ticks the queue has been blocked, and fails its proposals after the request timeout. */
-    private long failIfStuck(boolean moves, ProposalQueue queue, long ticksBefore, long nowNanos) {
-        if (moves) {
+    private long failIfStuck(boolean progressing, ProposalQueue queue, long ticksBefore, long nowNanos) {
+        if (progressing) {
             return 0;
         }
         if (ticksBefore >= config.requestTicks()) {
@@ -432,8 +430,8 @@ final class Proposer {
 
     /** Rejects further proposals, and fails the queued ones. */
     void close() {
-        urgent.close();
-        failQueued(urgent, EtcdError.STOPPED);
+        vital.close();
+        failQueued(vital, EtcdError.STOPPED);
         commands.close();
         failQueued(commands, EtcdError.STOPPED);
         changes.close();
@@ -442,7 +440,7 @@ final class Proposer {
 
     /** Fails the proposals that were already appended or forwarded. Call after {@link #close}. */
     void abandon() {
-        forwarded.stop();
+        forwarded.rejectAll();
         inflight.failAll(EtcdError.STOPPED);
     }
 

@@ -54,7 +54,7 @@ final class RaftLoop {
     private final Set<Long> unreachable = ConcurrentHashMap.newKeySet();
 
     /** Members whose process seems to have ended. */
-    private final Set<Long> exited = ConcurrentHashMap.newKeySet();
+    private final Set<Long> peerExited = ConcurrentHashMap.newKeySet();
 
     // The loop's own components and state.
 
@@ -149,8 +149,8 @@ final class RaftLoop {
         loop.wake();
     }
 
-    void exited(long memberId) {
-        exited.add(memberId);
+    void peerExited(long memberId) {
+        peerExited.add(memberId);
         loop.wake();
     }
 
@@ -176,7 +176,7 @@ final class RaftLoop {
         try {
             if (closing && !finishing && transfers.isSettledForStop()) {
                 finishing = true;
-                refuse();
+                closeQueues();
             }
             if (finishing) {
                 ends = finish(environment.clock().getAsLong());
@@ -200,7 +200,7 @@ final class RaftLoop {
     }
 
     /** Rejects further requests, and fails the queued proposals, reads and leadership transfers. */
-    private void refuse() {
+    private void closeQueues() {
         proposer.close();
         reads.close();
         transfers.close();
@@ -223,7 +223,7 @@ final class RaftLoop {
 
     /** Fails all pending requests, and marks the loop as ended. */
     private void end() {
-        refuse();
+        closeQueues();
         proposer.abandon();
         state.raftLoopEnded = true;
         applyLoop.wake();
@@ -241,7 +241,7 @@ final class RaftLoop {
                 || snapshots.hasWork()
                 || !inbox.isEmpty()
                 || !unreachable.isEmpty()
-                || !exited.isEmpty()
+                || !peerExited.isEmpty()
                 || wal.hasWork()
                 || core.hasReady()
                 || newMembership() != null
@@ -256,15 +256,15 @@ final class RaftLoop {
             tick(nowNanos);
         }
         purgeIfDue();
-        core.takesSnapshot(state.takesSnapshot);
+        core.setReceivingSnapshot(state.receivingSnapshot);
         for (Message message = inbox.poll(); message != null; message = inbox.poll()) {
-            availability.heard(message);
+            availability.onMessage(message);
             if (!isIgnored(message) && !proposer.receive(message)) {
                 core.step(message);
             }
         }
-        drain(unreachable, core::unreachable);
-        drain(exited, core::exited);
+        drain(unreachable, core::reportUnreachable);
+        drain(peerExited, core::reportPeerExited);
         transfers.begin();
         reads.begin();
         proposer.propose();
@@ -276,7 +276,7 @@ final class RaftLoop {
 
     private boolean isIgnored(Message message) {
         return (state.walFull && message instanceof Message.AppendRequest)
-                || (availability.withdraws()
+                || (availability.shouldIgnoreHeartbeats()
                         && message instanceof Message.HeartbeatRequest
                         && message.term() == core.term());
     }
@@ -291,7 +291,7 @@ final class RaftLoop {
     }
 
     private void tick(long nowNanos) throws IOException {
-        publisher.ticking(nowNanos);
+        publisher.recordTick(nowNanos);
         // After a process pause, skip the missed ticks instead of running them in a burst.
         nextTickNanos = Math.max(nextTickNanos + config.tickNanos(), nowNanos);
         applyProgress.tick(snapshots.isInstalling());
@@ -336,7 +336,7 @@ final class RaftLoop {
         if (applied != appliedSeen) {
             appliedSeen = applied;
             core.applied(applied);
-            log.forget(Math.min(applied, retention.acknowledgedByOthers()));
+            log.evictUpTo(Math.min(applied, retention.acknowledgedByOthers()));
         }
     }
 
@@ -346,7 +346,6 @@ final class RaftLoop {
         boolean isNew = membership != null && !membership.equals(state.membership) && !snapshots.isInstalling();
         return isNew ? membership : null;
     }
-
 
     private void processReady() throws IOException {
         while (core.hasReady() || (core.hasCommitted() && hasRoom())) {
@@ -366,11 +365,11 @@ final class RaftLoop {
         enqueueCommitted(ready.committed());
         snapshots.send(ready.needSnapshot());
         if (ready.snapshot() != null) {
-            proposer.skipsEntries();
+            proposer.onSnapshotInstall();
             snapshots.install(ready.snapshot());
             applyLoop.wake();
         }
-        ready.readStates().forEach(reads::answered);
+        ready.readStates().forEach(reads::completeRound);
     }
 
     private void send(List<Message> messages) {

@@ -37,7 +37,7 @@ public final class RaftNode implements Node {
     private final WriteAheadLog log;
     private final Worker logFiles;
     private final boolean logRepaired;
-    private final long foundingTerm;
+    private final long bootstrapTerm;
     private final NodeState state;
     private final ApplyLoop applyLoop;
     private final RaftLoop raftLoop;
@@ -56,7 +56,7 @@ public final class RaftNode implements Node {
         this.environment = environment;
         this.log = log;
         this.logFiles = logFiles;
-        this.foundingTerm = NodeLog.foundingTerm(log);
+        this.bootstrapTerm = NodeLog.bootstrapTerm(log);
         this.state = new NodeState(appliedIndex, log.firstIndex(), log.lastIndex());
         RaftCore core = new RaftCore(
                 RaftConfig.of(config.memberId(), config.electionTicks(), config.preVote()),
@@ -83,14 +83,14 @@ public final class RaftNode implements Node {
                 Path logDirectory,
                 WalOptions logOptions,
                 StateMachine stateMachine,
-                List<byte[]> founding)
+                List<byte[]> bootstrapEntries)
                 throws IOException;
     }
 
     /**
      * Opens the WAL and starts the Raft and apply loops.
      *
-     * @param founding the payloads of the {@code CONFIG} entries that a new cluster begins with, identical on all
+     * @param bootstrapEntries the payloads of the {@code CONFIG} entries that a new cluster begins with, identical on all
      *     initial members; ignored unless the WAL is new
      * @throws io.garboard.core.wal.WalCorruptException if the WAL is corrupt
      * @throws IOException if the WAL cannot be opened, is another member's, or does not match the state machine
@@ -101,9 +101,9 @@ public final class RaftNode implements Node {
             Path logDirectory,
             WalOptions logOptions,
             StateMachine stateMachine,
-            List<byte[]> founding)
+            List<byte[]> bootstrapEntries)
             throws IOException {
-        RaftNode node = open(config, environment, logDirectory, logOptions, stateMachine, founding);
+        RaftNode node = open(config, environment, logDirectory, logOptions, stateMachine, bootstrapEntries);
         node.applyLoop.start();
         node.raftLoop.start();
         return node;
@@ -116,17 +116,17 @@ public final class RaftNode implements Node {
             Path logDirectory,
             WalOptions logOptions,
             StateMachine stateMachine,
-            List<byte[]> founding)
+            List<byte[]> bootstrapEntries)
             throws IOException {
         Worker logFiles = environment.threads().background("wal-files", Integer.MAX_VALUE);
         WriteAheadLog log = null;
         try {
             long applied = stateMachine.applied().index();
-            NodeLog opened =
-                    NodeLog.open(config, environment, logDirectory, logOptions, logFiles, founding, stateMachine);
+            NodeLog opened = NodeLog.open(
+                    config, environment, logDirectory, logOptions, logFiles, bootstrapEntries, stateMachine);
             log = opened.log();
             RaftNode node =
-                    new RaftNode(config, environment, log, logFiles, stateMachine, applied, opened.wasDamaged());
+                    new RaftNode(config, environment, log, logFiles, stateMachine, applied, opened.wasRepaired());
             LOG.info(
                     "WAL opened: firstIndex={} lastIndex={} commitIndex={} appliedIndex={} term={}",
                     log.firstIndex(),
@@ -234,13 +234,13 @@ public final class RaftNode implements Node {
     }
 
     /** Whether the log has, or has had, an entry from an elected leader. */
-    public boolean hasHistory() {
-        return state.position.logEnd().term() > foundingTerm;
+    public boolean hasLeaderEntry() {
+        return state.position.logEnd().term() > bootstrapTerm;
     }
 
-    /** Returns whether an elected leader's entry is committed and fsynced, so {@link #hasHistory} survives a crash. */
-    public boolean hasDurableHistory() {
-        return state.durableTerm > foundingTerm;
+    /** Returns whether an elected leader's entry is committed and fsynced, so {@link #hasLeaderEntry} survives a crash. */
+    public boolean hasDurableLeaderEntry() {
+        return state.durableTerm > bootstrapTerm;
     }
 
     /** Sets the voters that this leader must not choose when it gives up leadership because of its own disk. */
@@ -249,8 +249,8 @@ public final class RaftNode implements Node {
     }
 
     /** Reports that a peer's process seems to have exited: its connection closed, and a new one was refused. */
-    public void exited(long memberId) {
-        raftLoop.exited(memberId);
+    public void reportPeerExited(long memberId) {
+        raftLoop.peerExited(memberId);
     }
 
     /** Returns why clients should use another member; empty if there is no reason, or no other voter. */
@@ -286,12 +286,12 @@ public final class RaftNode implements Node {
     }
 
     /** Returns how many leadership moves this member has reported with the given reason. */
-    public long moves(LeadershipMove reason) {
+    public long leadershipMoves(LeadershipMove reason) {
         return state.moves.getOrDefault(reason, 0L);
     }
 
     /** Reports that recent messages to a member may be lost, so that the leader probes its log position again. */
-    public void unreachable(long memberId) {
+    public void reportUnreachable(long memberId) {
         raftLoop.unreachable(memberId);
     }
 
@@ -302,8 +302,8 @@ public final class RaftNode implements Node {
     }
 
     /** Sets whether a snapshot is being received or built, which this member reports to its leader. Thread-safe. */
-    public void takesSnapshot(boolean on) {
-        state.takesSnapshot = on;
+    public void setReceivingSnapshot(boolean on) {
+        state.receivingSnapshot = on;
     }
 
     /** Queues a message from another member for the Raft loop. */

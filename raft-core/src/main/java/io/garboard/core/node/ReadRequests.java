@@ -52,7 +52,7 @@ final class ReadRequests {
     /** Starts a read index round for all queued reads, or resends the current round's request to a new leader. */
     void begin() {
         if (!round.isEmpty() && core.leaderId() != 0 && (!begun || askedInTerm != core.term())) {
-            ask();
+            requestReadIndex();
         }
         if (!hasWork()) {
             return;
@@ -62,18 +62,18 @@ final class ReadRequests {
             round.add(next);
         }
         ticks = 0;
-        ask();
+        requestReadIndex();
     }
 
-    private void ask() {
+    private void requestReadIndex() {
         begun = core.readIndex(++context);
         askedInTerm = core.term();
     }
 
     /** Passes the current round's reads to the apply loop, which releases them once the read index is applied. */
-    void answered(ReadState answer) {
-        if (answer.context() == context && !round.isEmpty()) {
-            applyLoop.enqueueReads(answer.index(), round);
+    void completeRound(ReadState readState) {
+        if (readState.context() == context && !round.isEmpty()) {
+            applyLoop.enqueueReads(readState.index(), round);
             round = List.of();
         }
     }
@@ -90,7 +90,7 @@ final class ReadRequests {
         if (ticks > timeoutTicks) {
             failRound(EtcdError.TIMEOUT);
         } else if (!begun || ticks % RETRY_TICKS == 0) {
-            ask();
+            requestReadIndex();
         }
     }
 

@@ -45,7 +45,7 @@ public interface StateMachine {
     }
 
     /** Saves a copy of the WAL for the operator, before a repair drops entries from it. Called at startup. */
-    default void keepWal() throws IOException {}
+    default void keepWalCopy() throws IOException {}
 
     /**
      * Verifies the state and saves a copy of the WAL. Called at startup if the state is ahead of the WAL, and there is

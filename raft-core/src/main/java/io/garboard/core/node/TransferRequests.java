@@ -39,7 +39,7 @@ final class TransferRequests {
     private final AtomicLong preferred = new AtomicLong();
 
     /** The id of the voter in whose favour to step down; 0 if there is no such request. */
-    private final AtomicLong heir = new AtomicLong();
+    private final AtomicLong successor = new AtomicLong();
 
     private volatile List<Long> excluded = List.of();
     /** The tick at which a shutdown stops waiting for its leadership transfer; 0 until the shutdown begins. */
@@ -64,7 +64,7 @@ final class TransferRequests {
 
     /** Asks to step down in favour of the given voter. Thread-safe. */
     void resignTo(long memberId) {
-        heir.set(memberId);
+        successor.set(memberId);
     }
 
     /**
@@ -76,7 +76,7 @@ final class TransferRequests {
     }
 
     boolean hasWork() {
-        return !queue.isEmpty() || preferred.get() != 0 || heir.get() != 0;
+        return !queue.isEmpty() || preferred.get() != 0 || successor.get() != 0;
     }
 
     void begin() {
@@ -84,8 +84,8 @@ final class TransferRequests {
         if (preferred.get() != 0) {
             core.yieldLeadership(preferred.getAndSet(0), LeadershipMove.BROKEN_LINK);
         }
-        if (heir.get() != 0) {
-            core.resignTo(heir.getAndSet(0));
+        if (successor.get() != 0) {
+            core.resignTo(successor.getAndSet(0));
         }
         for (Request next = queue.poll(); next != null; next = queue.poll()) {
             begin(next);

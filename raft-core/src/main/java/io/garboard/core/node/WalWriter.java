@@ -96,7 +96,7 @@ final class WalWriter {
         if (ready.hardState() != null) {
             unsaved = ready.hardState();
         }
-        if (ready.mustForce()) {
+        if (ready.mustSync()) {
             Batch batch = queued == null ? new Batch() : queued;
             ready.entries().forEach(batch::add);
             batch.holdsMessages |= ready.holdsMessages();

@@ -73,19 +73,22 @@ public final class MessageReader {
     }
 
     private Message read(Fields in, int kind) throws MalformedMessageException {
-        long term = in.number();
+        long term = in.termOrIndex();
         return switch (kind) {
             case MessageWriter.VOTE_REQUEST ->
-                new VoteRequest(from, to, term, in.flag(), in.number(), in.number(), in.flag());
+                new VoteRequest(from, to, term, in.flag(), in.termOrIndex(), in.termOrIndex(), in.flag());
             case MessageWriter.VOTE_RESPONSE -> new VoteResponse(from, to, term, in.flag(), in.flag());
             case MessageWriter.APPEND_REQUEST -> append(in, term);
             case MessageWriter.APPEND_RESPONSE ->
-                new AppendResponse(from, to, term, in.flag(), in.number(), in.number(), in.number(), in.flag());
-            case MessageWriter.COMMIT_NOTICE -> new CommitNotice(from, to, term, in.number(), in.number());
-            case MessageWriter.HEARTBEAT_REQUEST -> new HeartbeatRequest(from, to, term, in.number(), in.anyLong());
+                new AppendResponse(
+                        from, to, term, in.flag(), in.termOrIndex(), in.termOrIndex(), in.termOrIndex(), in.flag());
+            case MessageWriter.COMMIT_NOTICE -> new CommitNotice(from, to, term, in.termOrIndex(), in.termOrIndex());
+            case MessageWriter.HEARTBEAT_REQUEST ->
+                new HeartbeatRequest(from, to, term, in.termOrIndex(), in.anyLong());
             case MessageWriter.HEARTBEAT_RESPONSE -> new HeartbeatResponse(from, to, term, in.anyLong());
             case MessageWriter.READ_INDEX_REQUEST -> new ReadIndexRequest(from, to, term, in.anyLong());
-            case MessageWriter.READ_INDEX_RESPONSE -> new ReadIndexResponse(from, to, term, in.anyLong(), in.number());
+            case MessageWriter.READ_INDEX_RESPONSE ->
+                new ReadIndexResponse(from, to, term, in.anyLong(), in.termOrIndex());
             case MessageWriter.TIMEOUT_NOW -> new TimeoutNow(from, to, term);
             case MessageWriter.PROPOSE_REQUEST -> propose(in, term);
             case MessageWriter.PROPOSAL_DROPPED -> new ProposalDropped(from, to, term, in.anyLong());
@@ -100,16 +103,16 @@ public final class MessageReader {
     }
 
     private AppendRequest append(Fields in, long term) throws MalformedMessageException {
-        long previousIndex = in.number();
-        long previousTerm = in.number();
-        long commitIndex = in.number();
+        long previousIndex = in.termOrIndex();
+        long previousTerm = in.termOrIndex();
+        long commitIndex = in.termOrIndex();
         int count = in.count(ENTRY_MIN_BYTES);
         if (previousIndex > Long.MAX_VALUE - count) {
             throw new MalformedMessageException("previousIndex: " + previousIndex);
         }
         List<Entry> entries = new ArrayList<>(count);
         for (int i = 1; i <= count; i++) {
-            long entryTerm = in.number();
+            long entryTerm = in.termOrIndex();
             EntryType type = EntryType.ofCode((byte) in.oneByte());
             entries.add(new Entry(previousIndex + i, entryTerm, type, in.bytes()));
         }
@@ -119,7 +122,7 @@ public final class MessageReader {
     /** Reads the fields of a message, with bounds checks. */
     private record Fields(Source source) {
 
-        private void need(int sizeBytes) throws MalformedMessageException {
+        private void requireBytes(int sizeBytes) throws MalformedMessageException {
             if (sizeBytes < 0 || source.remaining() < sizeBytes) {
                 throw new MalformedMessageException(
                         "a truncated message has " + source.remaining() + " bytes left (expected: " + sizeBytes + ")");
@@ -127,7 +130,7 @@ public final class MessageReader {
         }
 
         int oneByte() throws MalformedMessageException {
-            need(1);
+            requireBytes(1);
             return source.readByte();
         }
 
@@ -140,12 +143,12 @@ public final class MessageReader {
         }
 
         long anyLong() throws MalformedMessageException {
-            need(Long.BYTES);
+            requireBytes(Long.BYTES);
             return source.readLong();
         }
 
         /** Reads a term or an index, which must not be negative. */
-        long number() throws MalformedMessageException {
+        long termOrIndex() throws MalformedMessageException {
             long value = anyLong();
             if (value < 0) {
                 throw new MalformedMessageException("term or index: " + value);
@@ -155,7 +158,7 @@ public final class MessageReader {
 
         /** Reads an element count, and checks that the remaining bytes can hold that many elements. */
         int count(int minBytesEach) throws MalformedMessageException {
-            need(Integer.BYTES);
+            requireBytes(Integer.BYTES);
             int count = source.readInt();
             if (count < 0 || count > source.remaining() / minBytesEach) {
                 throw new MalformedMessageException("count: " + count);

@@ -151,7 +151,7 @@ public final class MessageWriter {
             putLong(response.index());
             putLong(response.hintIndex());
             putLong(response.hintTerm());
-            putFlag(response.takesSnapshot());
+            putFlag(response.receivingSnapshot());
         }
 
         @Override
@@ -200,9 +200,9 @@ public final class MessageWriter {
         }
 
         @Override
-        public void on(ProposalDropped answer) {
-            putHeader(PROPOSAL_DROPPED, answer.term());
-            putLong(answer.sequence());
+        public void on(ProposalDropped response) {
+            putHeader(PROPOSAL_DROPPED, response.term());
+            putLong(response.sequence());
         }
 
         @Override

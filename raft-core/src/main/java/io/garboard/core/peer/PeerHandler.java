@@ -1,7 +1,7 @@
 package io.garboard.core.peer;
 
 import io.garboard.core.cluster.ClusterMember;
-import io.garboard.core.membership.HistoryOrigin;
+import io.garboard.core.membership.ClusterOrigin;
 import io.garboard.core.peer.wire.ManagedStatus;
 import io.garboard.core.peer.wire.PeerRequest;
 import io.garboard.core.raft.Message;
@@ -24,7 +24,7 @@ public interface PeerHandler {
     void unreachable(long memberId);
 
     /** Reports that the member's connection closed and a new one was refused, so its process has probably exited. */
-    default void exited(long memberId) {}
+    default void reportPeerExited(long memberId) {}
 
     /**
      * Reports that the message was not sent and never will be. A message that is not reported here may still be lost.
@@ -39,10 +39,10 @@ public interface PeerHandler {
      *
      * @param caller the connecting member; its URLs are not verified
      */
-    default void introduced(PeerAddress caller) {}
+    default void peerConnected(PeerAddress caller) {}
 
     /** Handles a request from another member. The callback must be called exactly once, from any thread. */
-    void called(long fromMemberId, PeerRequest request, PeerCallback callback);
+    void handleRequest(long fromMemberId, PeerRequest request, PeerCallback callback);
 
     /**
      * Handles another member's offer of a snapshot. May block on disk I/O.
@@ -73,7 +73,7 @@ public interface PeerHandler {
      * Returns whether this member's log has ever had an entry from an elected leader. If not, the member is either new
      * or has lost its data. It reports that to its peers, which know whether it has run before.
      */
-    boolean hasHistory();
+    boolean hasLeaderEntry();
 
     /** Returns whether the given member is known to have run before, and so must have data. */
     boolean isStarted(long memberId);
@@ -82,19 +82,19 @@ public interface PeerHandler {
      * Called, possibly repeatedly, when a peer reports that this apparently new member has run before. The member has
      * lost its data, including its votes and acknowledged entries, and must stop before it votes again.
      */
-    void lostHistory(long byMemberId);
+    void reportDataLost(long byMemberId);
 
     /**
      * Reports that a process with a trusted certificate has connected, expecting a member of its own cluster, which may
      * be another cluster than this one. May block on disk I/O, once.
      *
      * @param authority the host and port that the caller dialed
-     * @param missed the caller's result of {@link #misses} for the member that it expects here
+     * @param missed the caller's result of {@link #expectsMember} for the member that it expects here
      */
     default void calledAsMember(String authority, boolean missed) {}
 
     /** Returns whether this member's cluster has a leader, and the given member has run in that cluster before. */
-    default boolean misses(long memberId) {
+    default boolean expectsMember(long memberId) {
         return false;
     }
 
@@ -107,11 +107,11 @@ public interface PeerHandler {
     }
 
     /** Returns the bootstrap or restore that the data comes from. Members of different origins refuse each other. */
-    default HistoryOrigin origin() {
-        return HistoryOrigin.UNKNOWN;
+    default ClusterOrigin origin() {
+        return ClusterOrigin.UNKNOWN;
     }
 
-    /** Returns the Raft progress for {@code GET /members} on the peer port; null unless {@link #hasHistory}. */
+    /** Returns the Raft progress for {@code GET /members} on the peer port; null unless {@link #hasLeaderEntry}. */
     default @Nullable PeerProgress progress() {
         return null;
     }

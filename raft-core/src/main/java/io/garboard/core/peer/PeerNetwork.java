@@ -25,7 +25,7 @@ public interface PeerNetwork extends Transport, AutoCloseable {
         public void start(PeerHandler handler) {}
 
         @Override
-        public void members(List<PeerAddress> others) {}
+        public void setPeers(List<PeerAddress> others) {}
 
         @Override
         public void call(long memberId, PeerRequest request, long timeoutMillis, PeerCallback callback) {
@@ -66,7 +66,7 @@ public interface PeerNetwork extends Transport, AutoCloseable {
      *
      * @param others all members of the cluster except this one
      */
-    void members(List<PeerAddress> others);
+    void setPeers(List<PeerAddress> others);
 
     /**
      * Sends a request to another member, and never retries it. The callback is called exactly once, on any thread,

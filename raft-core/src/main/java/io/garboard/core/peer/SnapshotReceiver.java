@@ -5,7 +5,7 @@ import java.nio.ByteBuffer;
 
 /**
  * Receives one snapshot. Methods are called sequentially and may block; {@link #write} sets the sender's pace. After
- * {@link #fromByte} and any number of writes, either {@link #complete} or {@link #broken} is called, once.
+ * {@link #fromByte} and any number of writes, either {@link #complete} or {@link #abort} is called, once.
  */
 public interface SnapshotReceiver {
 
@@ -16,7 +16,7 @@ public interface SnapshotReceiver {
      * Stores the next chunk. Chunks arrive in order and without gaps.
      *
      * @param bytes valid only during the call
-     * @throws IOException if the chunk is corrupt or cannot be stored; the sender is told, and {@link #broken} follows
+     * @throws IOException if the chunk is corrupt or cannot be stored; the sender is told, and {@link #abort} follows
      */
     void write(ByteBuffer bytes) throws IOException;
 
@@ -28,5 +28,5 @@ public interface SnapshotReceiver {
     void complete() throws IOException;
 
     /** Called if the transfer ends early. The received bytes may be kept for a retry. */
-    void broken(String reason);
+    void abort(String reason);
 }

@@ -16,35 +16,38 @@ import org.jspecify.annotations.Nullable;
  * slightly different times.
  *
  * @param tlsFailed whether any error is a failed TLS handshake, which shows that a process is listening
- * @param etcds the number of errors that look like the reaction of an etcd's peer port
+ * @param etcdCount the number of errors that look like the reaction of an etcd's peer port
  */
 public record Survey(
-        Map<List<String>, ManagedStatus> answers, Map<List<String>, String> errors, boolean tlsFailed, int etcds) {
+        Map<List<String>, ManagedStatus> responses,
+        Map<List<String>, String> errors,
+        boolean tlsFailed,
+        int etcdCount) {
 
     public static final Survey NONE = new Survey(Map.of(), Map.of());
 
     public Survey {
-        answers = Collections.unmodifiableMap(new LinkedHashMap<>(answers));
+        responses = Collections.unmodifiableMap(new LinkedHashMap<>(responses));
         errors = Map.copyOf(errors);
     }
 
-    public Survey(Map<List<String>, ManagedStatus> answers, Map<List<String>, String> errors) {
-        this(answers, errors, false, 0);
+    public Survey(Map<List<String>, ManagedStatus> responses, Map<List<String>, String> errors) {
+        this(responses, errors, false, 0);
     }
 
-    public Survey(Map<List<String>, ManagedStatus> answers, Map<List<String>, String> errors, boolean tlsFailed) {
-        this(answers, errors, tlsFailed, 0);
+    public Survey(Map<List<String>, ManagedStatus> responses, Map<List<String>, String> errors, boolean tlsFailed) {
+        this(responses, errors, tlsFailed, 0);
     }
 
     /** Returns the member's status; null if it did not respond, or another member did, as with stale DNS. */
     public @Nullable ManagedStatus of(ManagedMember member) {
-        ManagedStatus status = answers.get(member.getPeerUrlsList());
+        ManagedStatus status = responses.get(member.getPeerUrlsList());
         return status != null && status.getName().equals(member.getName()) ? status : null;
     }
 
     /** Returns a message that explains why {@link #of} is null for the member. */
-    public String silence(ManagedMember member) {
-        ManagedStatus other = answers.get(member.getPeerUrlsList());
+    public String noResponseReason(ManagedMember member) {
+        ManagedStatus other = responses.get(member.getPeerUrlsList());
         return member.getName() + " does not answer ("
                 + (other != null
                         ? other.getName() + " has its peer URL"
@@ -53,7 +56,7 @@ public record Survey(
     }
 
     public List<ManagedStatus> where(Predicate<ManagedStatus> condition) {
-        return answers.values().stream().filter(condition).toList();
+        return responses.values().stream().filter(condition).toList();
     }
 
     /** Returns whether at least one peer has this cluster's data, and such peers and this member are a majority. */

@@ -40,11 +40,11 @@ public final class Admission {
      * Returns whether the command has only vital writes, which keep a control plane alive: a Lease or endpoint write, a
      * short lease grant, or kube-apiserver's compaction claim.
      */
-    public static boolean isHeartbeat(Command command, KubernetesPrefixes kubernetes) {
+    public static boolean isVitalWrite(Command command, KubernetesPrefixes kubernetes) {
         if (command.hasLeaseGrant()) {
             return command.getLeaseGrant().getTTL() <= ENDPOINT_TTL_SECONDS_MAX;
         }
-        return !Writes.anyPut(command, (put, guarded) -> !isHeartbeat(put.getKey(), guarded, kubernetes))
+        return !Writes.anyPut(command, (put, guarded) -> !isVitalWrite(put.getKey(), guarded, kubernetes))
                 && Writes.anyPut(command, (put, guarded) -> true);
     }
 
@@ -58,7 +58,7 @@ public final class Admission {
         return first[0];
     }
 
-    private static boolean isHeartbeat(ByteString key, boolean update, KubernetesPrefixes kubernetes) {
+    private static boolean isVitalWrite(ByteString key, boolean update, KubernetesPrefixes kubernetes) {
         return kubernetes.contains(key)
                 ? Scope.of(kubernetes.parse(key), update).isVital(update)
                 : key.equals(KubernetesPrefixes.COMPACTION_KEY);

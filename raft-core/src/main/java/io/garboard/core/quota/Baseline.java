@@ -28,7 +28,7 @@ final class Baseline {
      * Lowers each scope's baseline to its smallest size so far, and raises it once the scope has stopped growing while
      * others still grow. Time alone never resets a baseline.
      */
-    void follow(Usage now) {
+    void update(Usage now) {
         bytes.replaceAll((scope, before) -> Math.min(before, now.bytes(scope, false)));
         bytes.values().removeIf(before -> before == 0);
         Map<Scope, Long> live = now.sums(Measure.LIVE);

@@ -66,8 +66,8 @@ final class Blame {
     }
 
     /** Adds an offender for each control plane whose vital keys exceed {@code maxBytes}, growing or not. */
-    static List<Offender> withHeartbeats(List<Offender> known, Usage now, long maxBytes) {
-        Stream<Offender> added = now.heartbeats().stream()
+    static List<Offender> withVitalKeyOffenders(List<Offender> known, Usage now, long maxBytes) {
+        Stream<Offender> added = now.vitalScopes().stream()
                 .filter(scope -> now.bytes(scope, true) > maxBytes)
                 .filter(scope -> known.stream().map(Scope::of).noneMatch(scope::equals))
                 .map(scope -> Offender.newBuilder()

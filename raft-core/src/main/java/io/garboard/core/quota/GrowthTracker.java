@@ -47,7 +47,7 @@ public final class GrowthTracker {
         /** Returns the usage at which writes must wait for the next review. */
         public long nextBytes() {
             if (usedBytes < limits.limit()) {
-                return usedBytes < limits.watchBytes() ? limits.watchBytes() : limits.limit();
+                return usedBytes < limits.trackingStartBytes() ? limits.trackingStartBytes() : limits.limit();
             }
             return usedBytes + limits.stepBytes();
         }
@@ -58,7 +58,8 @@ public final class GrowthTracker {
 
         /** Returns whether a new review should run in the background, without holding up writes. */
         public boolean isStale(long usedNow, long compactRevisionNow, long nowNanos) {
-            return Math.abs(usedNow - usedBytes) >= limits.stepBytes() * (usedBytes < limits.watchBytes() ? 2 : 1)
+            return Math.abs(usedNow - usedBytes)
+                            >= limits.stepBytes() * (usedBytes < limits.trackingStartBytes() ? 2 : 1)
                     || endsPeriod(compactRevisionNow, nowNanos);
         }
 
@@ -114,11 +115,11 @@ public final class GrowthTracker {
                 now.garbageBytes() - Math.min(reclaimableBytes(now, known), limits.reclaimableMax()));
 
         List<Offender> offenders = known.stream()
-                .filter(offender -> usedBytes >= limits.watchBytes()
+                .filter(offender -> usedBytes >= limits.trackingStartBytes()
                         && now.bytes(Scope.of(offender), offender.getUpdates()) >= offender.getReleaseBytes())
                 .toList();
         if (exceeded && now.isShared()) {
-            offenders = Blame.withHeartbeats(offenders, now, limits.heartbeatsMax());
+            offenders = Blame.withVitalKeyOffenders(offenders, now, limits.vitalBytesMax());
         }
         Baseline before = baseline;
         if (before != null && exceeded && usedBytes >= limits.limit() - limits.stepBytes()) {
@@ -178,12 +179,12 @@ public final class GrowthTracker {
     }
 
     private void followBaseline(Usage now, long peakBytes) {
-        if (peakBytes < limits.watchBytes()) {
+        if (peakBytes < limits.trackingStartBytes()) {
             baseline = null;
         } else if (baseline == null) {
             baseline = new Baseline(now, limits.stepBytes());
         } else {
-            baseline.follow(now);
+            baseline.update(now);
         }
     }
 

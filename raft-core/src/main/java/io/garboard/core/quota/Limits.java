@@ -44,12 +44,12 @@ public record Limits(long limit, long createCeiling, long updateCeiling, long cl
      * Returns the size up to which the vital keys of one of several control planes stay exempt from refusal: half of
      * the reserve for new keys.
      */
-    long heartbeatsMax() {
+    long vitalBytesMax() {
         return Math.max(stepBytes(), (createCeiling - limit) / 2);
     }
 
     /** Returns the usage above which growth is measured. */
-    long watchBytes() {
+    long trackingStartBytes() {
         return limit / 8 * 7;
     }
 
@@ -59,7 +59,7 @@ public record Limits(long limit, long createCeiling, long updateCeiling, long cl
     }
 
     /**
-     * Returns the minimum growth of an offender: two thirds of the distance from {@link #watchBytes} to the limit, or
+     * Returns the minimum growth of an offender: two thirds of the distance from {@link #trackingStartBytes} to the limit, or
      * half of the remaining room if that is less, but at least 1/64 of the limit.
      */
     long offenceBytes(long usedBytes) {

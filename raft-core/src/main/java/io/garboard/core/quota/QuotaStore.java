@@ -73,7 +73,9 @@ public final class QuotaStore {
     public boolean refuses(Command command) {
         QuotaAlarm own = alarm();
         return QuotaRules.refuses(
-                own == null || hasOtherAlarm() ? QuotaAlarm.getDefaultInstance() : own, command, store::isApplied);
+                own == null || hasOtherAlarm() ? QuotaAlarm.getDefaultInstance() : own,
+                command,
+                store::existsInAppliedState);
     }
 
     /** Raises or updates the quota's alarm. Does nothing and returns false if another NOSPACE alarm is raised. */

@@ -15,7 +15,7 @@ record Scope(String controlPlane, String resource, String namespace, String name
     static final Scope ETCD_LEASES = new Scope("", "etcd leases", "", "");
 
     /** The pseudo-resource that stands for all {@linkplain #isVital vital} keys of a control plane. */
-    private static final String HEARTBEATS = "the Leases and endpoints";
+    private static final String VITAL_KEYS = "the Leases and endpoints";
 
     private static final Set<String> API_SERVER_STATE = Set.of("masterleases", "peerserverleases", "ranges");
     private static final Set<String> SERVICE_PARTS = Set.of("services", "endpoints", "endpointslices");
@@ -23,12 +23,12 @@ record Scope(String controlPlane, String resource, String namespace, String name
     /** The maximum length of a Kubernetes object's name. */
     private static final int LENGTH_MAX = 253;
 
-    static Scope heartbeatsOf(String controlPlane) {
-        return new Scope(controlPlane, HEARTBEATS, "", "");
+    static Scope vitalKeysOf(String controlPlane) {
+        return new Scope(controlPlane, VITAL_KEYS, "", "");
     }
 
-    boolean isHeartbeats() {
-        return resource.equals(HEARTBEATS);
+    boolean isAllVitalKeys() {
+        return resource.equals(VITAL_KEYS);
     }
 
     static Scope of(Offender offender) {
@@ -78,7 +78,7 @@ record Scope(String controlPlane, String resource, String namespace, String name
     /** Returns the next wider scope whose refusal includes this scope's updates or creates; null if there is none. */
     @Nullable
     Scope parent(boolean update) {
-        if (controlPlane.isEmpty() || resource.isEmpty() || isVital(update) || isHeartbeats()) {
+        if (controlPlane.isEmpty() || resource.isEmpty() || isVital(update) || isAllVitalKeys()) {
             return null;
         }
         return new Scope(controlPlane, namespace.isEmpty() ? "" : resource, "", "");
@@ -86,7 +86,7 @@ record Scope(String controlPlane, String resource, String namespace, String name
 
     /** Returns whether refusing this scope also refuses the updates, or else the creates, of {@code other}. */
     boolean covers(Scope other, boolean update) {
-        if (isHeartbeats() && controlPlane.equals(other.controlPlane) && other.isVital(update)) {
+        if (isAllVitalKeys() && controlPlane.equals(other.controlPlane) && other.isVital(update)) {
             return true;
         }
         Scope wider = other;

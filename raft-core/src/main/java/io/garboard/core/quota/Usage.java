@@ -54,11 +54,11 @@ public final class Usage {
     }
 
     /** The size of one control plane's vital keys: in total, and the older versions of live keys alone. */
-    private record Heartbeats(long bytes, long historyBytes) {
-        static final Heartbeats NONE = new Heartbeats(0, 0);
+    private record VitalBytes(long bytes, long historyBytes) {
+        static final VitalBytes NONE = new VitalBytes(0, 0);
 
-        Heartbeats plus(Heartbeats more) {
-            return new Heartbeats(bytes + more.bytes, historyBytes + more.historyBytes);
+        VitalBytes plus(VitalBytes more) {
+            return new VitalBytes(bytes + more.bytes, historyBytes + more.historyBytes);
         }
     }
 
@@ -68,7 +68,7 @@ public final class Usage {
     private final long smallBytes;
     private final Map<Measure, Map<Scope, Long>> sums = new EnumMap<>(Measure.class);
 
-    private final Map<Scope, Heartbeats> heartbeats = new TreeMap<>(Comparator.comparing(Scope::controlPlane));
+    private final Map<Scope, VitalBytes> vitalScopes = new TreeMap<>(Comparator.comparing(Scope::controlPlane));
     private int scopesMax = SCOPES_MAX;
     private long deletedBytes;
     private long historyBytes;
@@ -154,10 +154,10 @@ public final class Usage {
         if (scope.isVital(true)) {
             // A Lease outside the system namespaces is exempt only for updates, so only its history counts.
             long keyBytes = scope.isVital(false) ? runLiveBytes + runDeletedBytes : 0;
-            heartbeats.merge(
-                    Scope.heartbeatsOf(scope.controlPlane()),
-                    new Heartbeats(keyBytes + runHistoryBytes, runHistoryBytes),
-                    Heartbeats::plus);
+            vitalScopes.merge(
+                    Scope.vitalKeysOf(scope.controlPlane()),
+                    new VitalBytes(keyBytes + runHistoryBytes, runHistoryBytes),
+                    VitalBytes::plus);
         }
         deletedBytes += runDeletedBytes;
         historyBytes += runHistoryBytes;
@@ -198,21 +198,21 @@ public final class Usage {
 
     /** Returns the scope's size as used to decide whether it has shrunk enough to stop being an offender. */
     long bytes(Scope scope, boolean updates) {
-        if (scope.isHeartbeats()) {
-            return heartbeats.getOrDefault(scope, Heartbeats.NONE).bytes();
+        if (scope.isAllVitalKeys()) {
+            return vitalScopes.getOrDefault(scope, VitalBytes.NONE).bytes();
         }
         return updates ? bytes(Measure.REWRITTEN, scope) : bytes(Measure.LIVE, scope) + bytes(Measure.DELETED, scope);
     }
 
     long historyBytes(Scope scope) {
-        return scope.isHeartbeats()
-                ? heartbeats.getOrDefault(scope, Heartbeats.NONE).historyBytes()
+        return scope.isAllVitalKeys()
+                ? vitalScopes.getOrDefault(scope, VitalBytes.NONE).historyBytes()
                 : bytes(Measure.HISTORY, scope);
     }
 
     /** Returns one scope of vital keys for each control plane that has such keys. */
-    Set<Scope> heartbeats() {
-        return heartbeats.keySet();
+    Set<Scope> vitalScopes() {
+        return vitalScopes.keySet();
     }
 
     /** Returns the size of each scope's live and deleted keys, in a new map. */

@@ -30,7 +30,7 @@ final class CandidateRole extends Role {
         super(core);
         this.reason = reason;
         this.preVote = preVote;
-        this.electionTicks = core.drawElectionTicks();
+        this.electionTicks = core.randomElectionTicks();
     }
 
     @Override
@@ -42,13 +42,13 @@ final class CandidateRole extends Role {
     void begin() {
         for (Long voter : core.membership().voters()) {
             if (voter != core.id()) {
-                ask(voter);
+                requestVote(voter);
             }
         }
         count(core.id(), true);
     }
 
-    private void ask(long voter) {
+    private void requestVote(long voter) {
         RaftLog log = core.log();
         long term = preVote ? core.term() + 1 : core.term();
         core.send(new VoteRequest(core.id(), voter, term, preVote, log.lastIndex(), log.lastTerm(), reason == null));
@@ -65,7 +65,7 @@ final class CandidateRole extends Role {
         if (theirs.isBefore(core.log().end())) {
             // Ask again: the peer ignored the earlier request if it still had a leader then.
             if (!votes.containsKey(request.from())) {
-                ask(request.from());
+                requestVote(request.from());
             }
         } else if (theirs.equals(core.log().end()) && request.from() < core.id()) {
             core.termState().becomeFollower(core.term(), 0);
@@ -95,7 +95,7 @@ final class CandidateRole extends Role {
             core.termState().becomeCandidate(false, reason);
         } else {
             if (reason != null && core.membership().voters().size() > 1) {
-                core.moved(reason);
+                core.recordLeadershipMove(reason);
             }
             core.termState().becomeLeader();
         }

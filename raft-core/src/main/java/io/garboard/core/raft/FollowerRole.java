@@ -32,7 +32,7 @@ final class FollowerRole extends Role {
     FollowerRole(RaftCore core, long leaderId) {
         super(core);
         this.leaderId = leaderId;
-        this.electionTicks = core.drawElectionTicks();
+        this.electionTicks = core.randomElectionTicks();
     }
 
     @Override
@@ -122,7 +122,7 @@ final class FollowerRole extends Role {
 
     private void checkCommitted(long index, long term, long from) {
         RaftLog log = core.log();
-        if (index <= log.commitIndex() && log.knows(index) && log.term(index) != term) {
+        if (index <= log.commitIndex() && log.hasTermOf(index) && log.term(index) != term) {
             throw new InvariantViolation(
                     "committed entry " + index + " is of term " + log.term(index)
                             + " here, but of term " + term + " in the log of the leader, member "
@@ -134,7 +134,7 @@ final class FollowerRole extends Role {
     }
 
     @Override
-    void installed() {
+    void snapshotInstalled() {
         if (leaderId != 0) {
             core.send(accept(leaderId, core.log().commitIndex()));
         }
@@ -159,7 +159,7 @@ final class FollowerRole extends Role {
                 request.previousIndex(),
                 hint,
                 log.term(hint),
-                core.takesSnapshot());
+                core.isReceivingSnapshot());
     }
 
     /** Commits up to the given entry if it matches, since all earlier ones then match (Raft paper, section 5.3). */
@@ -176,7 +176,7 @@ final class FollowerRole extends Role {
         heardFromLeader(request);
         if (request.commitIndex() > core.log().lastIndex()) {
             // The leader sends no commit index beyond what this member acknowledged, so the disk has lost entries.
-            core.lost(new LogPosition(request.commitIndex(), request.term()));
+            core.recordLostEntries(new LogPosition(request.commitIndex(), request.term()));
         } else {
             core.log().commitTo(request.commitIndex());
         }

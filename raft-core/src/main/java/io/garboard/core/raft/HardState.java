@@ -20,7 +20,7 @@ public record HardState(long term, long votedFor, long commitIndex, LogPosition 
     }
 
     /** Returns whether the change from {@code previous} must be fsynced before another member learns of it. */
-    boolean mustForceAfter(HardState previous) {
+    boolean mustSyncAfter(HardState previous) {
         return term != previous.term || votedFor != previous.votedFor || previous.missing.isBefore(missing);
     }
 }

@@ -138,14 +138,14 @@ final class LeaderRole extends Role {
     /** Called when this member stops leading. Reports the reason for a pending leadership transfer. */
     void deposed() {
         if (transfer.isUnderWay()) {
-            core.moved(transfer.reason());
+            core.recordLeadershipMove(transfer.reason());
         }
     }
 
     /** Steps down, and asks {@code successor} to campaign immediately, unless it is 0. */
     void resign(long successor, LeadershipMove reason) {
         if (!transfer.isUnderWay()) {
-            core.moved(reason);
+            core.recordLeadershipMove(reason);
         }
         if (successor != 0) {
             core.send(new TimeoutNow(core.id(), successor, core.term()));
@@ -233,7 +233,7 @@ final class LeaderRole extends Role {
         replication.matchMembership();
         transfer.membershipChanged();
         commit();
-        reads.answerConfirmed();
+        reads.completeConfirmed();
         replication.sendToAll();
     }
 
@@ -254,13 +254,13 @@ final class LeaderRole extends Role {
             accepted(response, progress);
         } else if (!progress.rejected(
                 response.index(),
-                agreementBelow(response),
-                response.takesSnapshot(),
+                highestPossibleMatch(response),
+                response.receivingSnapshot(),
                 core.log().firstIndex())) {
             return;
         }
         replication.sendTo(response.from(), progress);
-        transfer.complete();
+        transfer.completeIfCaughtUp();
     }
 
     private void accepted(AppendResponse response, Progress progress) {
@@ -276,7 +276,7 @@ final class LeaderRole extends Role {
     }
 
     /** Returns the follower's hint index, lowered past entries whose term is too high to match the follower's log. */
-    private long agreementBelow(AppendResponse response) {
+    private long highestPossibleMatch(AppendResponse response) {
         RaftLog log = core.log();
         long index = Math.min(response.hintIndex(), log.lastIndex());
         while (index >= log.firstIndex() && log.term(index) > response.hintTerm()) {
@@ -293,7 +293,7 @@ final class LeaderRole extends Role {
         }
         progress.heardFrom();
         // Heartbeats for reads cause one resend per tick at most, or a slow follower would get its backlog per read.
-        if (progress.takeTurn() || response.readContext() == 0) {
+        if (progress.takeResendPermit() || response.readContext() == 0) {
             resend(response.from(), progress);
         }
         if (response.readContext() != 0) {
@@ -304,7 +304,7 @@ final class LeaderRole extends Role {
     private void resend(long memberId, Progress progress) {
         progress.resume();
         if (progress.isSnapshotDelivered()) {
-            replication.askAfterSnapshot(memberId);
+            replication.probeSnapshotInstalled(memberId);
         } else if (progress.match() < core.log().lastIndex() || progress.isProbing()) {
             // Probe even a follower that seems up to date: it may have restarted with a shorter log.
             replication.sendOne(memberId, progress);
@@ -313,20 +313,20 @@ final class LeaderRole extends Role {
 
     @Override
     public void on(AppendRequest request) {
-        rival(request);
+        failOnSecondLeader(request);
     }
 
     @Override
     public void on(CommitNotice notice) {
-        rival(notice);
+        failOnSecondLeader(notice);
     }
 
     @Override
     public void on(HeartbeatRequest request) {
-        rival(request);
+        failOnSecondLeader(request);
     }
 
-    private void rival(Message message) {
+    private void failOnSecondLeader(Message message) {
         throw new InvariantViolation(
                 "two leaders in term " + core.term() + ", the other is " + Long.toHexString(message.from()));
     }

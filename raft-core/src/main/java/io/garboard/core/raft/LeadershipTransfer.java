@@ -41,7 +41,7 @@ final class LeadershipTransfer {
         successorId = toMemberId;
         reason = why;
         ticks = 0;
-        complete();
+        completeIfCaughtUp();
         return true;
     }
 
@@ -66,7 +66,7 @@ final class LeadershipTransfer {
     }
 
     /** Tells the successor to campaign if it has caught up. */
-    void complete() {
+    void completeIfCaughtUp() {
         Progress progress = successorId == 0 ? null : replication.progress(successorId);
         if (progress != null
                 && progress.match() == core.log().lastIndex()

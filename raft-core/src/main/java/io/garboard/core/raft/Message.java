@@ -42,7 +42,7 @@ public sealed interface Message {
 
         void on(ProposeRequest request);
 
-        void on(ProposalDropped answer);
+        void on(ProposalDropped response);
 
         void on(SnapshotReady message);
     }
@@ -112,7 +112,7 @@ public sealed interface Message {
      * @param index if accepted, the index up to which the logs match; otherwise the rejected {@code previousIndex}
      * @param hintIndex if rejected, the highest index at which the logs may match; {@code hintTerm} is the follower's
      *     term there
-     * @param takesSnapshot if rejected, whether the follower is receiving or loading a snapshot, and so needs no other
+     * @param receivingSnapshot if rejected, whether the follower is receiving or loading a snapshot, and so needs no other
      */
     record AppendResponse(
             long from,
@@ -122,7 +122,7 @@ public sealed interface Message {
             long index,
             long hintIndex,
             long hintTerm,
-            boolean takesSnapshot)
+            boolean receivingSnapshot)
             implements Message {
 
         /** Creates the response of a follower that is not receiving a snapshot. */

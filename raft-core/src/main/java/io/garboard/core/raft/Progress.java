@@ -35,14 +35,14 @@ final class Progress {
 
     private int ticksSinceDelivered;
     /** Whether the follower last reported that it is processing a snapshot, from this leader or an earlier one. */
-    private boolean takesSnapshot;
+    private boolean receivingSnapshot;
     /** Whether the follower has responded in the current election timeout interval. */
     private boolean recentlyActive;
     /** Whether the follower responded in the previous election timeout interval. */
     private boolean activeBefore;
 
     private long silentTicks;
-    private boolean hasTurn = true;
+    private boolean hasResendPermit = true;
 
     Progress(long next, int inflightMax, long inflightBytesMax) {
         this.next = next;
@@ -63,9 +63,9 @@ final class Progress {
     }
 
     /** Returns true at most once per tick, to limit the rate of resends. */
-    boolean takeTurn() {
-        boolean had = hasTurn;
-        hasTurn = false;
+    boolean takeResendPermit() {
+        boolean had = hasResendPermit;
+        hasResendPermit = false;
         return had;
     }
 
@@ -129,10 +129,10 @@ final class Progress {
      */
     boolean awaitSnapshot() {
         state = State.SNAPSHOT;
-        snapshotDelivered = takesSnapshot;
+        snapshotDelivered = receivingSnapshot;
         ticksSinceDelivered = 0;
         clearInflight();
-        return !takesSnapshot;
+        return !receivingSnapshot;
     }
 
     /** Records whether a snapshot was delivered. Falls back to probing if it was not. */
@@ -161,11 +161,11 @@ final class Progress {
         return state == State.SNAPSHOT && snapshotDelivered;
     }
 
-    /** Counts a tick. Falls back to probing if a delivered snapshot is not installed within {@code patienceTicks}. */
-    void tick(int patienceTicks, long logStart) {
+    /** Counts a tick. Falls back to probing if a delivered snapshot is not installed within {@code timeoutTicks}. */
+    void tick(int timeoutTicks, long logStart) {
         silentTicks++;
-        hasTurn = true;
-        if (isSnapshotDelivered() && ++ticksSinceDelivered >= patienceTicks) {
+        hasResendPermit = true;
+        if (isSnapshotDelivered() && ++ticksSinceDelivered >= timeoutTicks) {
             probeAfterSnapshot(logStart);
         }
     }
@@ -189,18 +189,18 @@ final class Progress {
         while (!inflight.isEmpty() && inflight.getFirst().lastIndex <= index) {
             removeFirst();
         }
-        takesSnapshot = false;
-        boolean news = index > match;
+        receivingSnapshot = false;
+        boolean advanced = index > match;
         match = Math.max(match, index);
         next = Math.max(next, match + 1);
-        boolean mayReplicate = state == State.SNAPSHOT ? match >= logStart - 1 : news || isProbing();
+        boolean mayReplicate = state == State.SNAPSHOT ? match >= logStart - 1 : advanced || isProbing();
         if (mayReplicate) {
             next = state == State.SNAPSHOT ? match + 1 : next;
             state = State.REPLICATE;
             snapshotDelivered = false;
             probeSent = false;
         }
-        return news;
+        return advanced;
     }
 
     /**
@@ -210,7 +210,7 @@ final class Progress {
      * @return whether to send a new probe; false if the response is stale
      */
     boolean rejected(long rejectedIndex, long hintIndex, boolean busy, long logStart) {
-        takesSnapshot = busy;
+        receivingSnapshot = busy;
         if (isSnapshotDelivered() && !busy) {
             probeAfterSnapshot(logStart);
             return true;

@@ -32,7 +32,7 @@ public final class RaftCore {
     private final SnapshotInstallation installation = new SnapshotInstallation(this);
 
     private Membership membership;
-    private boolean takesSnapshot;
+    private boolean receivingSnapshot;
     private boolean avoidsLeading;
     private LogPosition missing;
     private boolean walStalled;
@@ -162,7 +162,7 @@ public final class RaftCore {
         return moves.poll();
     }
 
-    void moved(LeadershipMove reason) {
+    void recordLeadershipMove(LeadershipMove reason) {
         moves.add(reason);
     }
 
@@ -171,7 +171,7 @@ public final class RaftCore {
         return refusals.poll();
     }
 
-    void refused(Message.VoteRequest request, VoteRefusal.Reason reason) {
+    void recordVoteRefusal(Message.VoteRequest request, VoteRefusal.Reason reason) {
         VoteRefusal refusal = new VoteRefusal(request.from(), request.term(), request.preVote(), reason);
         if (recentRefusals.contains(refusal)) {
             return;
@@ -187,7 +187,7 @@ public final class RaftCore {
      * Reports that a member's connection closed and a new one was refused. If that member was the leader, a pre-vote
      * starts immediately, which succeeds only if a majority has lost the leader too.
      */
-    public void exited(long memberId) {
+    public void reportPeerExited(long memberId) {
         if (role() != RoleKind.FOLLOWER || leaderId() != memberId) {
             return;
         }
@@ -199,7 +199,7 @@ public final class RaftCore {
     }
 
     /** Sets whether a WAL fsync is stalled. If so, this member does not campaign, as it cannot persist its vote. */
-    public void walStalled(boolean on) {
+    public void setWalStalled(boolean on) {
         walStalled = on;
     }
 
@@ -211,20 +211,20 @@ public final class RaftCore {
     }
 
     /** Reports that {@link Ready#snapshot} is installed, and that the WAL is empty and starts after the snapshot. */
-    public void installed() {
+    public void snapshotInstalled() {
         SnapshotInstall snapshot = installation.end();
         log.restartAfter(snapshot.index());
         membership = snapshot.membership();
-        termState.role().installed();
+        termState.role().snapshotInstalled();
     }
 
     /** Sets whether a snapshot is being received or loaded. The leader is told, so that it sends no other. */
-    public void takesSnapshot(boolean on) {
-        takesSnapshot = on;
+    public void setReceivingSnapshot(boolean on) {
+        receivingSnapshot = on;
     }
 
-    boolean takesSnapshot() {
-        return takesSnapshot;
+    boolean isReceivingSnapshot() {
+        return receivingSnapshot;
     }
 
     /**
@@ -240,7 +240,7 @@ public final class RaftCore {
     }
 
     /** Reports that recent messages to the member may be lost, so that a leader probes the member's log again. */
-    public void unreachable(long memberId) {
+    public void reportUnreachable(long memberId) {
         if (termState.role() instanceof LeaderRole leader) {
             leader.replication.unreachable(memberId);
         }
@@ -383,7 +383,7 @@ public final class RaftCore {
     }
 
     /** Returns a randomized election timeout, so that members rarely campaign at once (Raft paper, section 5.2). */
-    int drawElectionTicks() {
+    int randomElectionTicks() {
         return config.electionTicks() + random.nextInt(config.electionTicks());
     }
 
@@ -392,7 +392,7 @@ public final class RaftCore {
     }
 
     /** Records that the disk has lost entries up to {@code end}, which this member had acknowledged. */
-    void lost(LogPosition end) {
+    void recordLostEntries(LogPosition end) {
         missing = missing.isBefore(end) ? end : missing;
     }
 
@@ -424,8 +424,8 @@ public final class RaftCore {
         ready.send(message);
     }
 
-    void acknowledge(AppendResponse answer) {
-        ready.acknowledge(answer);
+    void acknowledge(AppendResponse response) {
+        ready.acknowledge(response);
     }
 
     void readReady(ReadState state) {

@@ -69,19 +69,19 @@ final class RaftLog {
     }
 
     /** Returns whether the entry's term is known: the entry is in the log, or directly precedes its first entry. */
-    boolean knows(long index) {
+    boolean hasTermOf(long index) {
         return index >= stable.firstIndex() - 1 && index <= lastIndex();
     }
 
     long term(long index) {
-        check(knows(index), "no term of entry {}", index);
+        check(hasTermOf(index), "no term of entry {}", index);
         return index >= unstableFrom
                 ? unstable.get((int) (index - unstableFrom)).term()
                 : stable.term(index);
     }
 
     boolean matches(long index, long term) {
-        return knows(index) && term(index) == term;
+        return hasTermOf(index) && term(index) == term;
     }
 
     long commitIndex() {

@@ -63,13 +63,13 @@ final class ReadIndexRequests {
 
     private void openRound(Request request) {
         if (isQuorumWith(request.from)) {
-            answer(request, core.log().commitIndex());
+            respond(request, core.log().commitIndex());
             return;
         }
         Set<Long> confirmedBy = new HashSet<>();
         confirmedBy.add(core.id());
         rounds.addLast(new Round(++lastRoundId, request, core.log().commitIndex(), confirmedBy));
-        if (!answerConfirmed()) {
+        if (!completeConfirmed()) {
             replication.heartbeat(latestRoundId());
         }
     }
@@ -89,14 +89,14 @@ final class ReadIndexRequests {
                 round.confirmedBy.add(memberId);
             }
         }
-        answerConfirmed();
+        completeConfirmed();
     }
 
     /**
      * Completes the requests that a majority has confirmed, and returns whether there were any. A membership change
      * alone can produce such a majority.
      */
-    boolean answerConfirmed() {
+    boolean completeConfirmed() {
         Membership membership = core.membership();
         long upTo = 0;
         for (Round round : rounds) {
@@ -106,12 +106,12 @@ final class ReadIndexRequests {
         }
         while (!rounds.isEmpty() && rounds.getFirst().id <= upTo) {
             Round round = rounds.removeFirst();
-            answer(round.request, round.index);
+            respond(round.request, round.index);
         }
         return upTo != 0;
     }
 
-    private void answer(Request request, long index) {
+    private void respond(Request request, long index) {
         if (request.from == core.id()) {
             core.readReady(new ReadState(request.context, index));
         } else {

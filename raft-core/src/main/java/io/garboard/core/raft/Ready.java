@@ -10,11 +10,11 @@ import org.jspecify.annotations.Nullable;
  *
  * <ol>
  *   <li>Send {@code messages}, before or during the disk write.
- *   <li>Append {@code entries} and {@code hardState} to the WAL, and fsync if {@code mustForce}.
+ *   <li>Append {@code entries} and {@code hardState} to the WAL, and fsync if {@code mustSync}.
  *   <li>Call {@link RaftCore#persisted}.
  *   <li>Send {@code messagesAfterPersist}.
  *   <li>If there is a {@code snapshot}, install it once all earlier entries are applied, reset the WAL to start after
- *       it, and call {@link RaftCore#installed}. Nothing is committed meanwhile.
+ *       it, and call {@link RaftCore#snapshotInstalled}. Nothing is committed meanwhile.
  *   <li>Apply {@code committed}, and complete {@code readStates} once their index is applied.
  * </ol>
  *
@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param entries consecutive entries; if the first replaces an existing entry, the log is truncated there
  * @param hardState null if unchanged
- * @param mustForce whether entries, term or vote are new, or a membership change is committed; a new commit index alone
+ * @param mustSync whether entries, term or vote are new, or a membership change is committed; a new commit index alone
  *     needs no fsync
  * @param holdsMessages whether later messages must also wait for this hard state, if {@link Message#needsDurableState}
  * @param snapshot null if there is none to install
@@ -33,7 +33,7 @@ public record Ready(
         List<Message> messages,
         List<Entry> entries,
         @Nullable HardState hardState,
-        boolean mustForce,
+        boolean mustSync,
         boolean holdsMessages,
         List<Message> messagesAfterPersist,
         @Nullable SnapshotInstall snapshot,
@@ -75,12 +75,12 @@ public record Ready(
         }
 
         /** Queues an acknowledgment of entries. It replaces the last queued message if it makes that redundant. */
-        void acknowledge(AppendResponse answer) {
+        void acknowledge(AppendResponse response) {
             int last = messages.size() - 1;
-            if (last >= 0 && messages.get(last) instanceof AppendResponse before && answer.includes(before)) {
-                messages.set(last, answer);
+            if (last >= 0 && messages.get(last) instanceof AppendResponse before && response.includes(before)) {
+                messages.set(last, response);
             } else {
-                messages.add(answer);
+                messages.add(response);
             }
         }
 
@@ -117,20 +117,20 @@ public record Ready(
                 List<Entry> entries,
                 @Nullable SnapshotInstall snapshot,
                 List<Entry> committed) {
-            boolean mustForceState =
-                    now.mustForceAfter(taken) || (changesMembership && now.commitIndex() != taken.commitIndex());
+            boolean mustSyncState =
+                    now.mustSyncAfter(taken) || (changesMembership && now.commitIndex() != taken.commitIndex());
             List<Message> early = new ArrayList<>();
             List<Message> late = new ArrayList<>();
             for (Message message : messages) {
                 // A new term or a vote must not be announced while a crash could still undo it.
-                (mustForceState || message.needsDurableLog() ? late : early).add(message);
+                (mustSyncState || message.needsDurableLog() ? late : early).add(message);
             }
             Ready ready = new Ready(
                     early,
                     entries,
                     now.equals(taken) ? null : now,
-                    mustForceState || !entries.isEmpty(),
-                    mustForceState,
+                    mustSyncState || !entries.isEmpty(),
+                    mustSyncState,
                     late,
                     snapshot,
                     needSnapshot,

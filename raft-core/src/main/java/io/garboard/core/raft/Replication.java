@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 final class Replication {
 
     /** The election timeouts allowed for installing a snapshot. A large one takes minutes, and failures are rare. */
-    private static final int SNAPSHOT_PATIENCE_ELECTIONS = 300;
+    private static final int SNAPSHOT_TIMEOUT_ELECTIONS = 300;
 
     private final RaftCore core;
     /** Every other member, learners included, in the order of their ids. */
@@ -123,7 +123,7 @@ final class Replication {
     }
 
     /** Sends an empty append at the start of the log, which the member accepts if it has installed its snapshot. */
-    void askAfterSnapshot(long memberId) {
+    void probeSnapshotInstalled(long memberId) {
         RaftLog log = core.log();
         long start = log.firstIndex() - 1;
         core.send(new AppendRequest(
@@ -149,7 +149,7 @@ final class Replication {
     void tick() {
         others.values()
                 .forEach(progress -> progress.tick(
-                        SNAPSHOT_PATIENCE_ELECTIONS * core.config().electionTicks(),
+                        SNAPSHOT_TIMEOUT_ELECTIONS * core.config().electionTicks(),
                         core.log().firstIndex()));
     }
 

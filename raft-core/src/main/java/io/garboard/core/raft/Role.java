@@ -53,7 +53,7 @@ abstract class Role implements Message.Handler {
     }
 
     /** Called after a snapshot has been installed, and the log reset to start after it. */
-    void installed() {}
+    void snapshotInstalled() {}
 
     /** Grants at most one vote per term, and only for a log at least as up to date (Raft paper, section 5.4.1). */
     @Override
@@ -66,7 +66,7 @@ abstract class Role implements Message.Handler {
             core.termState().voteFor(request.from());
             votedForOther();
         } else if (!granted) {
-            core.refused(request, refusalReason(request, mayVote));
+            core.recordVoteRefusal(request, refusalReason(request, mayVote));
         }
         long term = granted ? request.term() : core.term();
         core.send(new VoteResponse(core.id(), request.from(), term, request.preVote(), granted));

@@ -95,20 +95,20 @@ final class TermState {
      */
     boolean admit(Message message) {
         if (message.term() > term) {
-            return admitLater(message);
+            return admitHigherTerm(message);
         }
         if (message.term() < term) {
-            answerEarlier(message);
+            rejectLowerTerm(message);
             return false;
         }
         return true;
     }
 
-    private boolean admitLater(Message message) {
+    private boolean admitHigherTerm(Message message) {
         if (message instanceof VoteRequest request) {
             if (role.hasFreshLeader() && !request.transfer()) {
                 // Ignore the request: a partitioned or removed member must not disrupt a working leader.
-                core.refused(request, VoteRefusal.Reason.HAS_LEADER);
+                core.recordVoteRefusal(request, VoteRefusal.Reason.HAS_LEADER);
                 return false;
             }
             if (request.preVote()) {
@@ -122,12 +122,12 @@ final class TermState {
         return true;
     }
 
-    private void answerEarlier(Message message) {
+    private void rejectLowerTerm(Message message) {
         if (message.isFromLeader()) {
             // The sender is a stale leader. The higher term in this response makes it step down.
             core.send(new AppendResponse(core.id(), message.from(), term, false, 0, 0, 0));
         } else if (message instanceof VoteRequest request) {
-            core.refused(request, VoteRefusal.Reason.STALE_TERM);
+            core.recordVoteRefusal(request, VoteRefusal.Reason.STALE_TERM);
             if (request.preVote()) {
                 core.send(new VoteResponse(core.id(), request.from(), term, true, false));
             }

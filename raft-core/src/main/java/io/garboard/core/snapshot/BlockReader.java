@@ -34,7 +34,7 @@ final class BlockReader {
     private boolean inPreamble = true;
     private boolean prefixKnown;
     private byte lastType;
-    private boolean ruined;
+    private boolean digestMismatch;
     private long verifiedBytes;
     private @Nullable SnapshotMetadata metadata;
     private List<TableRows> counts = List.of();
@@ -60,7 +60,7 @@ final class BlockReader {
     void accept(ByteBuffer bytes) throws IOException {
         while (bytes.hasRemaining()) {
             if (lastType == SnapshotFormat.TRAILER) {
-                throw damaged("has data after its trailer");
+                throw corrupt("has data after its trailer");
             }
             int length = Math.min(wanted - filled, bytes.remaining());
             ensureRoom(filled + length);
@@ -106,30 +106,30 @@ final class BlockReader {
         prefixKnown = false;
     }
 
-    private void checkPreamble() throws SnapshotDamagedException {
+    private void checkPreamble() throws CorruptSnapshotException {
         if (!Arrays.equals(
                 buffer, 0, SnapshotFormat.MAGIC.length, SnapshotFormat.MAGIC, 0, SnapshotFormat.MAGIC.length)) {
-            throw new SnapshotDamagedException("not a snapshot: invalid magic number");
+            throw new CorruptSnapshotException("not a snapshot: invalid magic number");
         }
         int version = ByteBuffer.wrap(buffer).getInt(SnapshotFormat.MAGIC.length);
         if (version != SnapshotFormat.VERSION) {
-            throw new SnapshotDamagedException("the snapshot has format " + version + ", and this version reads format "
+            throw new CorruptSnapshotException("the snapshot has format " + version + ", and this version reads format "
                     + SnapshotFormat.VERSION + ": bring all members to the same version");
         }
     }
 
     /** Validates the current block's type and length, and returns the length of its payload. */
-    private int checkPrefix() throws SnapshotDamagedException {
+    private int checkPrefix() throws CorruptSnapshotException {
         byte type = buffer[0];
         boolean expected = lastType == 0
                 ? type == SnapshotFormat.HEADER
                 : type == SnapshotFormat.ROWS || type == SnapshotFormat.TRAILER;
         if (!expected) {
-            throw damaged("has a block of type " + type + " after one of type " + lastType);
+            throw corrupt("has a block of type " + type + " after one of type " + lastType);
         }
         int length = ByteBuffer.wrap(buffer).getInt(1);
         if (length < 0 || length > SnapshotFormat.PAYLOAD_BYTES_MAX) {
-            throw damaged("has a block of " + length + " bytes");
+            throw corrupt("has a block of " + length + " bytes");
         }
         return length;
     }
@@ -139,7 +139,7 @@ final class BlockReader {
         CRC32C crc = new CRC32C();
         crc.update(buffer, 0, end);
         if ((int) crc.getValue() != ByteBuffer.wrap(buffer).getInt(end)) {
-            throw damaged("has a block whose checksum does not match");
+            throw corrupt("has a block whose checksum does not match");
         }
         int from = SnapshotFormat.BLOCK_PREFIX_BYTES;
         byte type = buffer[0];
@@ -153,22 +153,22 @@ final class BlockReader {
         lastType = type;
     }
 
-    private void checkTrailer(int from, int end) throws SnapshotDamagedException {
+    private void checkTrailer(int from, int end) throws CorruptSnapshotException {
         ByteBuffer trailer = ByteBuffer.wrap(buffer, from, end - from);
         counts = TableRows.decode(trailer);
         byte[] expected = new byte[SnapshotFormat.SHA256_BYTES];
         if (trailer.remaining() != expected.length) {
-            throw damaged("has a trailer of a wrong length");
+            throw corrupt("has a trailer of a wrong length");
         }
         trailer.get(expected);
         if (sha256 != null && !MessageDigest.isEqual(expected, sha256.digest())) {
-            ruined = true;
-            throw damaged("does not match its digest");
+            digestMismatch = true;
+            throw corrupt("does not match its digest");
         }
     }
 
-    private SnapshotDamagedException damaged(String how) {
-        return new SnapshotDamagedException("the snapshot " + how + " (at byte " + verifiedBytes + ")");
+    private CorruptSnapshotException corrupt(String how) {
+        return new CorruptSnapshotException("the snapshot " + how + " (at byte " + verifiedBytes + ")");
     }
 
     /** Returns the file offset after the last complete, verified block. */
@@ -189,8 +189,8 @@ final class BlockReader {
     }
 
     /** Returns whether the file's digest is wrong although every block was valid, so a transfer cannot resume. */
-    boolean isRuined() {
-        return ruined;
+    boolean hasDigestMismatch() {
+        return digestMismatch;
     }
 
     /** Returns the content of the header block, or null if it has not been read yet. */

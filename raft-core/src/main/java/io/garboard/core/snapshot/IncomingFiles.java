@@ -173,18 +173,18 @@ final class IncomingFiles {
             DiskFile opened = new BulkFile(exists ? disk.open(path) : disk.create(path));
             file = opened;
             if (!known && exists) {
-                readAgain(opened);
+                verifyExisting(opened);
             }
             known = true;
             blocks.rewindToVerified();
             return blocks.verifiedBytes();
         }
 
-        private void readAgain(DiskFile opened) throws IOException {
+        private void verifyExisting(DiskFile opened) throws IOException {
             try {
                 SnapshotBuilder.readAll(opened, blocks, () -> false);
-            } catch (SnapshotDamagedException e) {
-                if (blocks.isRuined()) {
+            } catch (CorruptSnapshotException e) {
+                if (blocks.hasDigestMismatch()) {
                     blocks = new BlockReader((buffer, from, to) -> {});
                 }
             }
@@ -197,13 +197,13 @@ final class IncomingFiles {
                 throw new IOException("the snapshot transfer was aborted");
             }
             if (blocks.position() + bytes.remaining() > header.sizeBytes()) {
-                throw new SnapshotDamagedException("the snapshot is longer than was offered");
+                throw new CorruptSnapshotException("the snapshot is longer than was offered");
             }
             opened.write(bytes.duplicate(), blocks.position());
             blocks.accept(bytes);
             SnapshotMetadata metadata = blocks.metadata();
             if (metadata != null && !isOffered(metadata)) {
-                throw new SnapshotDamagedException("the snapshot is not the one that was offered");
+                throw new CorruptSnapshotException("the snapshot is not the one that was offered");
             }
         }
 
@@ -220,8 +220,8 @@ final class IncomingFiles {
         }
 
         /** Returns whether the transfer cannot resume: the digest is wrong, or this is not the offered snapshot. */
-        boolean isRuined() {
-            return blocks.isRuined() || (blocks.metadata() != null && !isOffered(blocks.metadata()));
+        boolean cannotResume() {
+            return blocks.hasDigestMismatch() || (blocks.metadata() != null && !isOffered(blocks.metadata()));
         }
 
         long verifiedBytes() {

@@ -6,7 +6,7 @@ import io.garboard.core.peer.SnapshotReceiver;
 import io.garboard.core.raft.Message;
 import io.garboard.core.snapshot.IncomingFiles.IncomingFile;
 import io.garboard.core.storage.AppliedPosition;
-import io.garboard.core.storage.BufferedStorage.EngineReplacement;
+import io.garboard.core.storage.BufferedStorage.BackendReplacement;
 import io.garboard.core.task.Worker;
 import io.garboard.core.wal.Disk;
 import io.garboard.core.wal.DiskFile;
@@ -49,7 +49,7 @@ public final class IncomingSnapshots {
         long logFirstIndex();
 
         /** Returns whether a repair is complete: the member has a leader, applied state, and no lost WAL entries. */
-        default boolean isWhole() {
+        default boolean isRecovered() {
             return true;
         }
 
@@ -61,7 +61,7 @@ public final class IncomingSnapshots {
     }
 
     private final SnapshotIdentity identity;
-    private final EngineInstaller installer;
+    private final BackendInstaller installer;
     private final IncomingFiles files;
     private final Worker worker;
     private final SnapshotBuilder builder;
@@ -74,7 +74,7 @@ public final class IncomingSnapshots {
     /** Deletes the stale files of an earlier process. {@code worker} must be a single thread that may block. */
     public IncomingSnapshots(
             SnapshotIdentity identity,
-            EngineInstaller installer,
+            BackendInstaller installer,
             Disk disk,
             Worker worker,
             Lessor lessor,
@@ -99,7 +99,7 @@ public final class IncomingSnapshots {
             IncomingFile known = incoming;
             boolean same = known != null && known.header().fileId() == header.fileId();
             if (stage == Stage.BUILDING || stage == Stage.READY || stage == Stage.INSTALLING) {
-                return same ? new IncomingTransfer.AlreadyHere(header.sizeBytes()) : null;
+                return same ? new IncomingTransfer.AlreadyReceived(header.sizeBytes()) : null;
             }
             if (stage == Stage.RECEIVING) {
                 return null;
@@ -144,11 +144,11 @@ public final class IncomingSnapshots {
         SnapshotHeader header = transfer.header();
         enter(Stage.BUILDING);
         LOG.info("snapshot received: index={} sizeBytes={}", header.index(), header.sizeBytes());
-        later(() -> build(transfer));
+        runOnWorker(() -> build(transfer));
     }
 
     /** Handles an interrupted transfer. Has no effect if called after {@link #received}. */
-    void brokenOff(IncomingTransfer transfer, String reason) {
+    void aborted(IncomingTransfer transfer, String reason) {
         if (!stageIs(Stage.RECEIVING)) {
             return;
         }
@@ -158,7 +158,7 @@ public final class IncomingSnapshots {
                 transfer.header().index(),
                 file.verifiedBytes(),
                 reason);
-        if (file.isRuined()) {
+        if (file.cannotResume()) {
             discard(file);
         }
         endReceiving(file);
@@ -168,7 +168,7 @@ public final class IncomingSnapshots {
         return stage == expected;
     }
 
-    private void later(Runnable task) {
+    private void runOnWorker(Runnable task) {
         try {
             worker.execute(task);
         } catch (RejectedExecutionException e) {
@@ -205,7 +205,7 @@ public final class IncomingSnapshots {
                 enter(Stage.READY);
             }
             announce(built);
-        } catch (SnapshotDamagedException e) {
+        } catch (CorruptSnapshotException e) {
             discard(transfer.file());
             giveUp(e);
         } catch (IOException | StorageException | RuntimeException e) {
@@ -272,7 +272,7 @@ public final class IncomingSnapshots {
      * a second, from any thread.
      */
     public void tick() {
-        later(this::announceAndClean);
+        runOnWorker(this::announceAndClean);
     }
 
     private void announceAndClean() {
@@ -300,8 +300,8 @@ public final class IncomingSnapshots {
         }
         try {
             files.deleteLeftOvers(applied);
-            if (installer.finish(environment.logFirstIndex()) && environment.isWhole()) {
-                installer.whole();
+            if (installer.finish(environment.logFirstIndex()) && environment.isRecovered()) {
+                installer.completeRepair();
             }
         } catch (IOException e) {
             LOG.warn("cannot delete leftover snapshot files yet: {}", e.getMessage());
@@ -333,7 +333,7 @@ public final class IncomingSnapshots {
     }
 
     /** Returns the action that replaces the current backend with the snapshot's. */
-    public EngineReplacement replacement(PreparedSnapshot snapshot) {
+    public BackendReplacement replacement(PreparedSnapshot snapshot) {
         return installer.replacementAt(snapshot.position());
     }
 
@@ -347,7 +347,7 @@ public final class IncomingSnapshots {
             enter(Stage.IDLE);
         }
         if (done != null) {
-            later(() -> discard(done));
+            runOnWorker(() -> discard(done));
         }
     }
 }

@@ -8,7 +8,7 @@ import java.nio.ByteBuffer;
 
 /**
  * Writes one snapshot transfer to a file. Calls {@link IncomingSnapshots#received} only when every byte is written and
- * verified, and otherwise {@link IncomingSnapshots#brokenOff}. Used by one thread at a time, which may block.
+ * verified, and otherwise {@link IncomingSnapshots#aborted}. Used by one thread at a time, which may block.
  */
 final class IncomingTransfer implements SnapshotReceiver {
 
@@ -56,20 +56,20 @@ final class IncomingTransfer implements SnapshotReceiver {
     @Override
     public void complete() throws IOException {
         if (!file.isComplete()) {
-            broken("it is incomplete");
-            throw new SnapshotDamagedException("the snapshot is incomplete");
+            abort("it is incomplete");
+            throw new CorruptSnapshotException("the snapshot is incomplete");
         }
         file.close();
         snapshots.received(this);
     }
 
     @Override
-    public void broken(String reason) {
-        snapshots.brokenOff(this, reason);
+    public void abort(String reason) {
+        snapshots.aborted(this, reason);
     }
 
     /** The receiver for a snapshot that this member already has in full. It requests no bytes. Thread-safe. */
-    record AlreadyHere(long sizeBytes) implements SnapshotReceiver {
+    record AlreadyReceived(long sizeBytes) implements SnapshotReceiver {
 
         @Override
         public long fromByte() {
@@ -85,6 +85,6 @@ final class IncomingTransfer implements SnapshotReceiver {
         public void complete() {}
 
         @Override
-        public void broken(String reason) {}
+        public void abort(String reason) {}
     }
 }

@@ -8,8 +8,8 @@ import io.garboard.core.peer.SnapshotCallback;
 import io.garboard.core.peer.SnapshotFile;
 import io.garboard.core.peer.SnapshotHeader;
 import io.garboard.core.snapshot.SnapshotWriter.AbortedException;
+import io.garboard.core.storage.BackendView;
 import io.garboard.core.storage.BufferedStorage;
-import io.garboard.core.storage.EngineView;
 import io.garboard.core.task.Worker;
 import io.garboard.core.wal.BulkFile;
 import io.garboard.core.wal.Disk;
@@ -43,13 +43,13 @@ public final class OutgoingSnapshots implements SnapshotSender {
     private static final String PREFIX = "spool-";
     private static final String SUFFIX = ".snap";
     /** The interval between checks whether the backend has committed the entry that the snapshot must include. */
-    private static final long LOOK_AGAIN_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+    private static final long COMMIT_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-    private static final int LOOKS_MAX = 200;
+    private static final int COMMIT_POLLS_MAX = 200;
     /** The delay before a failure is reported, which prevents a tight retry loop. */
     private static final long FAILURE_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-    private static final long KEPT_NANOS = TimeUnit.SECONDS.toNanos(60);
+    private static final long RETENTION_NANOS = TimeUnit.SECONDS.toNanos(60);
 
     /** Receives the result of a transfer, for {@code RaftNode.snapshotSent}. Called on any thread; must not block. */
     @FunctionalInterface
@@ -123,7 +123,7 @@ public final class OutgoingSnapshots implements SnapshotSender {
     @Override
     public void send(long toMemberId, long term, long atLeastIndex) {
         try {
-            worker.execute(() -> send(toMemberId, term, atLeastIndex, LOOKS_MAX));
+            worker.execute(() -> send(toMemberId, term, atLeastIndex, COMMIT_POLLS_MAX));
         } catch (RejectedExecutionException e) {
             outcome.sent(toMemberId, false);
         }
@@ -139,14 +139,14 @@ public final class OutgoingSnapshots implements SnapshotSender {
         return lowestIndexInUse;
     }
 
-    private void send(long toMemberId, long term, long atLeastIndex, int looksLeft) {
+    private void send(long toMemberId, long term, long atLeastIndex, int pollsLeft) {
         StoredSnapshot found = find(atLeastIndex);
         try {
             StoredSnapshot snapshot = found != null ? found : write(atLeastIndex);
             if (snapshot != null) {
                 send(toMemberId, term, snapshot);
-            } else if (looksLeft > 0) {
-                worker.executeAfter(LOOK_AGAIN_NANOS, () -> send(toMemberId, term, atLeastIndex, looksLeft - 1));
+            } else if (pollsLeft > 0) {
+                worker.executeAfter(COMMIT_POLL_NANOS, () -> send(toMemberId, term, atLeastIndex, pollsLeft - 1));
             } else {
                 failed(toMemberId, "the backend has not reached entry " + atLeastIndex);
             }
@@ -171,7 +171,7 @@ public final class OutgoingSnapshots implements SnapshotSender {
 
     /** Writes a snapshot file. Returns null if the backend has not committed {@code atLeastIndex} yet. */
     private @Nullable StoredSnapshot write(long atLeastIndex) throws IOException, StorageException, AbortedException {
-        try (EngineView view = storage.openEngineView()) {
+        try (BackendView view = storage.openBackendView()) {
             if (view.applied().index() < Math.max(1, atLeastIndex)) {
                 storage.requestCommit(Math.max(1, atLeastIndex));
                 return null;
@@ -190,7 +190,7 @@ public final class OutgoingSnapshots implements SnapshotSender {
         }
     }
 
-    private StoredSnapshot copy(EngineView view) throws IOException, StorageException, AbortedException {
+    private StoredSnapshot copy(BackendView view) throws IOException, StorageException, AbortedException {
         SnapshotMetadata metadata = new SnapshotMetadata(
                 identity.clusterId(),
                 identity.memberId(),
@@ -234,18 +234,18 @@ public final class OutgoingSnapshots implements SnapshotSender {
         network.sendSnapshot(toMemberId, file, new SnapshotCallback() {
             @Override
             public void delivered() {
-                later(() -> ended(toMemberId, snapshot, file, null));
+                runOnWorker(() -> ended(toMemberId, snapshot, file, null));
             }
 
             @Override
             public void failed(String reason) {
-                later(() -> ended(toMemberId, snapshot, file, reason));
+                runOnWorker(() -> ended(toMemberId, snapshot, file, reason));
             }
         });
     }
 
     /** Runs the task on the worker. Drops it if the worker has stopped, since the next start cleans up. */
-    private void later(Runnable task) {
+    private void runOnWorker(Runnable task) {
         try {
             worker.execute(task);
         } catch (RejectedExecutionException e) {
@@ -269,7 +269,7 @@ public final class OutgoingSnapshots implements SnapshotSender {
             drop(snapshot);
         } else {
             int uses = snapshot.uses;
-            worker.executeAfter(KEPT_NANOS, () -> {
+            worker.executeAfter(RETENTION_NANOS, () -> {
                 if (snapshot.receivers == 0 && snapshot.uses == uses) {
                     drop(snapshot);
                 }

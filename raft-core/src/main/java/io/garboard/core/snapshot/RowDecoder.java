@@ -60,7 +60,7 @@ final class RowDecoder implements BlockReader.Rows {
         int at = from;
         while (at < to) {
             if (stage == Stage.ENDED) {
-                throw new SnapshotDamagedException("the snapshot has rows after the end of its rows");
+                throw new CorruptSnapshotException("the snapshot has rows after the end of its rows");
             }
             at += field.take(buffer, at, to);
             // Loop, because an empty field is complete without further input.
@@ -96,7 +96,7 @@ final class RowDecoder implements BlockReader.Rows {
         field.begin(length);
     }
 
-    private void kind(byte kind) throws SnapshotDamagedException {
+    private void kind(byte kind) throws CorruptSnapshotException {
         switch (kind) {
             case SnapshotFormat.RECORD_TABLE -> enter(Stage.NAME_LENGTH, 1);
             case SnapshotFormat.RECORD_ROW -> enter(Stage.LENGTHS, LENGTHS_BYTES);
@@ -104,11 +104,11 @@ final class RowDecoder implements BlockReader.Rows {
                 endTable();
                 stage = Stage.ENDED;
             }
-            default -> throw new SnapshotDamagedException("the snapshot has a record of type " + kind);
+            default -> throw new CorruptSnapshotException("the snapshot has a record of type " + kind);
         }
     }
 
-    private void lengths(ByteBuffer lengths) throws SnapshotDamagedException {
+    private void lengths(ByteBuffer lengths) throws CorruptSnapshotException {
         int keyLength = lengths.getInt();
         valueLength = lengths.getInt();
         if (table == null
@@ -116,13 +116,13 @@ final class RowDecoder implements BlockReader.Rows {
                 || keyLength > SnapshotFormat.KEY_BYTES_MAX
                 || valueLength < 0
                 || valueLength > SnapshotFormat.VALUE_BYTES_MAX) {
-            throw new SnapshotDamagedException("the snapshot has a row with a key of " + keyLength
+            throw new CorruptSnapshotException("the snapshot has a row with a key of " + keyLength
                     + " bytes and a value of " + valueLength + (table == null ? ", and no table for it" : ""));
         }
         enter(Stage.KEY, keyLength);
     }
 
-    private void beginTable(String name) throws SnapshotDamagedException {
+    private void beginTable(String name) throws CorruptSnapshotException {
         endTable();
         lastKey = null;
         rows = 0;
@@ -130,10 +130,10 @@ final class RowDecoder implements BlockReader.Rows {
                 .filter(known -> known.name().equals(name))
                 .findFirst()
                 .orElseThrow(
-                        () -> new SnapshotDamagedException(
+                        () -> new CorruptSnapshotException(
                                 "the snapshot holds a table that this version does not know: bring all members to the same version"));
         if (!seen.add(name)) {
-            throw new SnapshotDamagedException("the snapshot holds table " + name + " twice");
+            throw new CorruptSnapshotException("the snapshot holds table " + name + " twice");
         }
     }
 
@@ -147,7 +147,7 @@ final class RowDecoder implements BlockReader.Rows {
         Table current = table;
         byte[] last = lastKey;
         if (current == null || (last != null && Arrays.compareUnsigned(last, key) >= 0)) {
-            throw new SnapshotDamagedException("the snapshot's rows are out of order");
+            throw new CorruptSnapshotException("the snapshot's rows are out of order");
         }
         lastKey = key;
         rows++;

@@ -4,8 +4,8 @@ import io.garboard.core.lease.LeaseTable;
 import io.garboard.core.lease.Lessor;
 import io.garboard.core.mvcc.LoadedKeySpace;
 import io.garboard.core.storage.AppliedPosition;
-import io.garboard.core.storage.EngineLoader;
-import io.garboard.core.storage.EngineLoader.EngineFailure;
+import io.garboard.core.storage.BackendLoader;
+import io.garboard.core.storage.BackendLoader.BackendFailure;
 import io.garboard.core.storage.LocalRows;
 import io.garboard.core.storage.Tables;
 import io.garboard.core.wal.DiskFile;
@@ -25,44 +25,44 @@ final class SnapshotBuilder {
 
     private static final int READ_BYTES = 1 << 20;
 
-    private final EngineInstaller installer;
+    private final BackendInstaller installer;
     private final Lessor lessor;
     private final BooleanSupplier stopping;
 
     /** @param stopping returns true once the member is stopping, which cancels the build */
-    SnapshotBuilder(EngineInstaller installer, Lessor lessor, BooleanSupplier stopping) {
+    SnapshotBuilder(BackendInstaller installer, Lessor lessor, BooleanSupplier stopping) {
         this.installer = installer;
         this.lessor = lessor;
         this.stopping = stopping;
     }
 
     /**
-     * Builds a backend in {@code engine.next}, replacing any content. On return, the backend is durable and closed.
+     * Builds a backend in {@code backend.next}, replacing any content. On return, the backend is durable and closed.
      *
      * @param walId the ID of the WAL that the backend belongs to; empty for none
-     * @throws SnapshotDamagedException if the file is corrupt or incomplete
+     * @throws CorruptSnapshotException if the file is corrupt or incomplete
      * @throws IOException if the file cannot be read, or the backend's files cannot be created
      * @throws StorageException if the backend fails to store the rows
      */
     PreparedSnapshot build(DiskFile file, long fromMemberId, long leaderTerm, String walId)
             throws IOException, StorageException {
-        StateMachineStorage engine = installer.openNext();
+        StateMachineStorage backend = installer.openNext();
         try {
-            SnapshotMetadata metadata = fill(file, engine, walId);
-            try (ReadView view = engine.openReadView()) {
+            SnapshotMetadata metadata = fill(file, backend, walId);
+            try (ReadView view = backend.openReadView()) {
                 check(metadata, view);
                 LeaseTable leases = lessor.read(view);
                 return new PreparedSnapshot(
                         fromMemberId, leaderTerm, metadata, LoadedKeySpace.load(view, leases), leases);
             }
         } finally {
-            engine.close();
+            backend.close();
         }
     }
 
-    private SnapshotMetadata fill(DiskFile file, StateMachineStorage engine, String walId)
+    private SnapshotMetadata fill(DiskFile file, StateMachineStorage backend, String walId)
             throws IOException, StorageException {
-        EngineLoader loader = new EngineLoader(engine, Runnable::run);
+        BackendLoader loader = new BackendLoader(backend, Runnable::run);
         RowDecoder rows = new RowDecoder((table, key, value) -> {
             // Skip the sender's member-local rows, which it may have failed to delete or, if older, not recognized.
             if (!LocalRows.contains(table, key)) {
@@ -76,15 +76,15 @@ final class SnapshotBuilder {
                 loader.put(Tables.META, LocalRows.walId(), walId.getBytes(StandardCharsets.US_ASCII));
             }
             loader.finish();
-        } catch (EngineFailure e) {
+        } catch (BackendFailure e) {
             throw e.failure();
         }
         SnapshotMetadata metadata = blocks.metadata();
         if (metadata == null || !blocks.isComplete() || !rows.isComplete()) {
-            throw new SnapshotDamagedException("the snapshot has no end record");
+            throw new CorruptSnapshotException("the snapshot has no end record");
         }
         if (!blocks.counts().equals(rows.counts())) {
-            throw new SnapshotDamagedException("the snapshot's row count does not match its trailer");
+            throw new CorruptSnapshotException("the snapshot's row count does not match its trailer");
         }
         return metadata;
     }
@@ -106,7 +106,7 @@ final class SnapshotBuilder {
     private static void check(SnapshotMetadata metadata, ReadView view) throws IOException, StorageException {
         AppliedPosition found = AppliedPosition.of(view);
         if (found.index() != metadata.index() || found.term() != metadata.term()) {
-            throw new SnapshotDamagedException("the snapshot's rows are at entry " + found.index() + " of term "
+            throw new CorruptSnapshotException("the snapshot's rows are at entry " + found.index() + " of term "
                     + found.term() + ", its header says " + metadata.index() + " of term " + metadata.term());
         }
     }

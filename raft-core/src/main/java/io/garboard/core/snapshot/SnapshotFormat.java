@@ -79,16 +79,16 @@ final class SnapshotFormat {
             }
         }
 
-        static List<TableRows> decode(ByteBuffer bytes) throws SnapshotDamagedException {
+        static List<TableRows> decode(ByteBuffer bytes) throws CorruptSnapshotException {
             int tables = bytes.remaining() < Integer.BYTES ? -1 : bytes.getInt();
             if (tables < 0 || tables > bytes.remaining()) {
-                throw damaged();
+                throw corrupt();
             }
             List<TableRows> counts = new ArrayList<>();
             for (int i = 0; i < tables; i++) {
                 int length = bytes.hasRemaining() ? bytes.get() & 0xff : Integer.MAX_VALUE;
                 if (bytes.remaining() - Long.BYTES < length) {
-                    throw damaged();
+                    throw corrupt();
                 }
                 byte[] name = new byte[length];
                 bytes.get(name);
@@ -97,8 +97,8 @@ final class SnapshotFormat {
             return counts;
         }
 
-        private static SnapshotDamagedException damaged() {
-            return new SnapshotDamagedException("the snapshot's trailer has a truncated table list");
+        private static CorruptSnapshotException corrupt() {
+            return new CorruptSnapshotException("the snapshot's trailer has a truncated table list");
         }
     }
 }

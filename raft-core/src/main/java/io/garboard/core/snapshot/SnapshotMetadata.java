@@ -36,9 +36,9 @@ public record SnapshotMetadata(
         ids.forEach(bytes::putLong);
     }
 
-    static SnapshotMetadata decode(ByteBuffer bytes) throws SnapshotDamagedException {
+    static SnapshotMetadata decode(ByteBuffer bytes) throws CorruptSnapshotException {
         if (bytes.remaining() < FIXED_BYTES) {
-            throw new SnapshotDamagedException("the snapshot's header has " + bytes.remaining() + " bytes");
+            throw new CorruptSnapshotException("the snapshot's header has " + bytes.remaining() + " bytes");
         }
         long clusterId = bytes.getLong();
         long writerId = bytes.getLong();
@@ -48,15 +48,15 @@ public record SnapshotMetadata(
         List<Long> voters = ids(bytes);
         List<Long> learners = ids(bytes);
         if (bytes.hasRemaining() || index <= 0 || term <= 0 || learners.stream().anyMatch(voters::contains)) {
-            throw new SnapshotDamagedException("the snapshot's header is invalid: index=" + index + " term=" + term);
+            throw new CorruptSnapshotException("the snapshot's header is invalid: index=" + index + " term=" + term);
         }
         return new SnapshotMetadata(clusterId, writerId, fileId, index, term, new Membership(voters, learners));
     }
 
-    private static List<Long> ids(ByteBuffer bytes) throws SnapshotDamagedException {
+    private static List<Long> ids(ByteBuffer bytes) throws CorruptSnapshotException {
         int count = bytes.remaining() < Integer.BYTES ? -1 : bytes.getInt();
         if (count < 0 || count > bytes.remaining() / Long.BYTES) {
-            throw new SnapshotDamagedException("the snapshot's header has a truncated member list");
+            throw new CorruptSnapshotException("the snapshot's header has a truncated member list");
         }
         List<Long> ids = new ArrayList<>(count);
         for (int i = 0; i < count; i++) {

@@ -3,7 +3,7 @@ package io.garboard.core.snapshot;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.garboard.core.snapshot.SnapshotFormat.TableRows;
-import io.garboard.core.storage.EngineView;
+import io.garboard.core.storage.BackendView;
 import io.garboard.core.storage.LocalRows;
 import io.garboard.core.storage.Tables;
 import io.garboard.core.wal.DiskFile;
@@ -59,7 +59,7 @@ final class SnapshotWriter {
     }
 
     /** Writes the view's replicated rows. Aborts once {@code stopping} is true, or the backend is being replaced. */
-    void copy(EngineView view, BooleanSupplier stopping) throws IOException, StorageException, AbortedException {
+    void copy(BackendView view, BooleanSupplier stopping) throws IOException, StorageException, AbortedException {
         int unchecked = 0;
         long checkedAt = position;
         for (Table next : Tables.ALL) {
@@ -74,7 +74,7 @@ final class SnapshotWriter {
                     if (++unchecked >= ROWS_BETWEEN_CHECKS || position - checkedAt >= BYTES_BETWEEN_CHECKS) {
                         unchecked = 0;
                         checkedAt = position;
-                        if (view.isAwaited() || stopping.getAsBoolean()) {
+                        if (view.isReplacementPending() || stopping.getAsBoolean()) {
                             throw new AbortedException();
                         }
                     }

@@ -5,7 +5,7 @@
  * <p>Start at {@link io.garboard.core.snapshot.SnapshotFormat} for the file,
  * {@link io.garboard.core.snapshot.OutgoingSnapshots} for the leader's side,
  * {@link io.garboard.core.snapshot.IncomingSnapshots} for the follower's, and
- * {@link io.garboard.core.snapshot.EngineInstaller} for the swap and its crash safety.
+ * {@link io.garboard.core.snapshot.BackendInstaller} for the swap and its crash safety.
  */
 @NullMarked
 package io.garboard.core.snapshot;

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * <h2>Threads</h2>
  * The methods of {@link RowWriter}, {@link #applied(long, long)}, {@link #rotate}, {@link #rotateIfFull},
  * {@link #rotateIfIdle} and {@link #flush} are confined to the apply loop. Reads and statistics are thread-safe.
- * {@link #reclaimSpace} may run on any thread, one call at a time. Commits run on the {@link EngineCommitLoop}.
+ * {@link #reclaimSpace} may run on any thread, one call at a time. Commits run on the {@link BackendCommitLoop}.
  *
  * <h2>Commits and backpressure</h2>
  * Call {@link #rotateIfFull} after every batch of commands, and {@link #rotateIfIdle} when a commit is due. While more
@@ -28,27 +28,27 @@ import org.jspecify.annotations.Nullable;
  */
 public final class BufferedStorage implements RowWriter, AutoCloseable {
 
-    private final EngineLock engineLock;
-    private final EngineCommitLoop commits;
+    private final BackendLock backendLock;
+    private final BackendCommitLoop commits;
     private final PendingRows pending;
     private final AtomicLong requestedIndex = new AtomicLong();
     private volatile long durableIndex;
     private volatile long walIndex = Long.MAX_VALUE;
     /** Incremented when the backend is replaced, which cancels the commits queued for the old one. */
-    private volatile int engineNumber;
+    private volatile int backendGeneration;
 
     /**
      * Creates a buffer over a backend with {@link Tables#ALL}. Reads the backend's applied position and fsyncs the
      * backend, so that {@link #durableIndex} is correct from the start.
      */
-    public BufferedStorage(StateMachineStorage engine, BufferLimits limits, EngineCommitLoop commits)
+    public BufferedStorage(StateMachineStorage backend, BufferLimits limits, BackendCommitLoop commits)
             throws StorageException {
-        this.engineLock = new EngineLock(engine);
+        this.backendLock = new BackendLock(backend);
         this.commits = commits;
-        try (ReadView view = engine.openReadView()) {
-            this.pending = new PendingRows(limits, AppliedPosition.of(view), VerifiedStorage.rowBytes(engine));
+        try (ReadView view = backend.openReadView()) {
+            this.pending = new PendingRows(limits, AppliedPosition.of(view), VerifiedStorage.rowBytes(backend));
         }
-        engine.sync();
+        backend.sync();
         durableIndex = pending.committed().index();
     }
 
@@ -162,9 +162,9 @@ public final class BufferedStorage implements RowWriter, AutoCloseable {
     }
 
     /** Commits one batch, on the commit loop. Skipped after a final failure, since batches must commit in order. */
-    private final class Commit implements EngineCommitLoop.Step {
+    private final class Commit implements BackendCommitLoop.Step {
         private final PendingRows.Batch frozen;
-        private final int forEngine = engineNumber;
+        private final int generation = backendGeneration;
         private @Nullable WriteBatch batch;
         private long startNanos;
         private int attempts;
@@ -175,7 +175,7 @@ public final class BufferedStorage implements RowWriter, AutoCloseable {
 
         @Override
         public boolean run() {
-            if (pending.failure() != null || forEngine != engineNumber) {
+            if (pending.failure() != null || generation != backendGeneration) {
                 return true;
             }
             if (frozen.applied.index() > walIndex) {
@@ -192,11 +192,11 @@ public final class BufferedStorage implements RowWriter, AutoCloseable {
                 batch = rows;
                 startNanos = commits.nanoTime();
             }
-            StorageException failed = commits.tryCommit(engineLock.engine(), rows);
-            if (forEngine != engineNumber) {
+            StorageException failed = commits.tryCommit(backendLock.backend(), rows);
+            if (generation != backendGeneration) {
                 return true;
             }
-            if (failed != null && commits.triesAgain(failed, ++attempts)) {
+            if (failed != null && commits.shouldRetry(failed, ++attempts)) {
                 return false;
             }
             commits.observe(startNanos);
@@ -204,9 +204,9 @@ public final class BufferedStorage implements RowWriter, AutoCloseable {
             return true;
         }
 
-        private long engineBytes() {
+        private long backendBytes() {
             try {
-                return VerifiedStorage.rowBytes(engineLock.engine());
+                return VerifiedStorage.rowBytes(backendLock.backend());
             } catch (StorageException e) {
                 // Overestimate the usage until the next commit.
                 return pending.usedBytes();
@@ -215,7 +215,7 @@ public final class BufferedStorage implements RowWriter, AutoCloseable {
 
         private void end(@Nullable StorageException failed) {
             if (failed == null) {
-                pending.removeCommitted(frozen, engineBytes());
+                pending.removeCommitted(frozen, backendBytes());
             } else {
                 pending.fail(failed);
             }
@@ -253,20 +253,20 @@ public final class BufferedStorage implements RowWriter, AutoCloseable {
 
     /** Fsyncs the backend, unless it is being replaced. Call on the commit loop. */
     private void syncNow() {
-        StateMachineStorage engine = engineLock.tryAcquire();
-        if (engine == null) {
+        StateMachineStorage backend = backendLock.tryAcquire();
+        if (backend == null) {
             return;
         }
         try {
             AppliedPosition position = pending.committed();
-            StorageException failed = commits.sync(engine);
+            StorageException failed = commits.sync(backend);
             if (failed == null) {
                 durableIndex = position.index();
             } else {
                 pending.fail(failed);
             }
         } finally {
-            engineLock.release();
+            backendLock.release();
         }
     }
 
@@ -283,17 +283,17 @@ public final class BufferedStorage implements RowWriter, AutoCloseable {
 
     /** Opens a reader, which the caller must close promptly. Thread-safe. */
     public RowReader read() {
-        return new RowReader(engineLock, pending.batches(), false);
+        return new RowReader(backendLock, pending.batches(), false);
     }
 
     /** Opens a reader that waits if the backend has no free read view, since a committed command must not fail. */
     public RowReader readWaiting() {
-        return new RowReader(engineLock, pending.batches(), true);
+        return new RowReader(backendLock, pending.batches(), true);
     }
 
     /** Returns the number of readers that are using the backend. Thread-safe. */
     public long openReaders() {
-        return engineLock.users();
+        return backendLock.users();
     }
 
     /** Runs a long read task in the background, in submission order. Dropped after closing. Thread-safe. */
@@ -303,7 +303,7 @@ public final class BufferedStorage implements RowWriter, AutoCloseable {
 
     /** Returns the backend's size on disk, which excludes pending rows. */
     public StorageSize size() throws StorageException {
-        return engineLock.size();
+        return backendLock.size();
     }
 
     /** Returns the size of the keys and values that wait to be committed. Thread-safe. */
@@ -316,9 +316,9 @@ public final class BufferedStorage implements RowWriter, AutoCloseable {
         return pending.usedBytes();
     }
 
-    /** Opens a view for a long scan. Close it once {@link EngineView#isAwaited}. Thread-safe. */
-    public EngineView openEngineView() throws StorageException {
-        return new EngineView(engineLock);
+    /** Opens a view for a long scan. Close it once {@link BackendView#isReplacementPending}. Thread-safe. */
+    public BackendView openBackendView() throws StorageException {
+        return new BackendView(backendLock);
     }
 
     /**
@@ -327,14 +327,15 @@ public final class BufferedStorage implements RowWriter, AutoCloseable {
      */
     public long reclaimSpace(long stepBytesMax, BooleanSupplier stopping) throws StorageException {
         while (true) {
-            StateMachineStorage engine = engineLock.acquire();
+            StateMachineStorage backend = backendLock.acquire();
             try {
-                long given = engine.reclaimSpace(stepBytesMax, () -> engineLock.isLocked() || stopping.getAsBoolean());
-                if (given > 0 || !engineLock.isLocked() || stopping.getAsBoolean()) {
-                    return given;
+                long reclaimed =
+                        backend.reclaimSpace(stepBytesMax, () -> backendLock.isLocked() || stopping.getAsBoolean());
+                if (reclaimed > 0 || !backendLock.isLocked() || stopping.getAsBoolean()) {
+                    return reclaimed;
                 }
             } finally {
-                engineLock.release();
+                backendLock.release();
             }
         }
     }
@@ -342,14 +343,14 @@ public final class BufferedStorage implements RowWriter, AutoCloseable {
     /** Calls {@link StateMachineStorage#rewrite}, and starts over if the backend is replaced meanwhile. */
     public boolean rewrite(BooleanSupplier stopping) throws StorageException {
         while (true) {
-            StateMachineStorage engine = engineLock.acquire();
+            StateMachineStorage backend = backendLock.acquire();
             try {
-                boolean rewritten = engine.rewrite(() -> engineLock.isLocked() || stopping.getAsBoolean());
-                if (rewritten || !engineLock.isLocked() || stopping.getAsBoolean()) {
+                boolean rewritten = backend.rewrite(() -> backendLock.isLocked() || stopping.getAsBoolean());
+                if (rewritten || !backendLock.isLocked() || stopping.getAsBoolean()) {
                     return rewritten;
                 }
             } finally {
-                engineLock.release();
+                backendLock.release();
             }
         }
     }
@@ -362,15 +363,15 @@ public final class BufferedStorage implements RowWriter, AutoCloseable {
      * @param loaded switches the in-memory state to the new backend's content
      * @throws StorageException if the replacement fails; the member then has no backend, and must stop
      */
-    public void replaceEngine(EngineReplacement replacement, EngineContent loaded) throws StorageException {
-        endCommits();
-        engineLock.lock(commits.mayBeWaitedFor());
+    public void replaceBackend(BackendReplacement replacement, BackendContent loaded) throws StorageException {
+        cancelCommits();
+        backendLock.lock(commits.hasOwnThreads());
         boolean done = false;
         try {
-            StateMachineStorage other = replacement.replace(engineLock.engine());
+            StateMachineStorage other = replacement.replace(backendLock.backend());
             try (ReadView view = other.openReadView()) {
                 AppliedPosition position = AppliedPosition.of(view);
-                engineLock.replace(other);
+                backendLock.replace(other);
                 pending.restart(position, VerifiedStorage.rowBytes(other));
                 durableIndex = position.index();
                 loaded.accept(view);
@@ -378,16 +379,16 @@ public final class BufferedStorage implements RowWriter, AutoCloseable {
             done = true;
         } finally {
             if (done) {
-                engineLock.unlock();
+                backendLock.unlock();
             } else {
-                engineLock.abandon();
+                backendLock.abandon();
             }
         }
     }
 
     /** Replaces the current backend. Called on the apply loop, while there are no readers. */
     @FunctionalInterface
-    public interface EngineReplacement {
+    public interface BackendReplacement {
 
         /**
          * Closes {@code old}, and returns the new backend, opened and fully fsynced.
@@ -399,21 +400,21 @@ public final class BufferedStorage implements RowWriter, AutoCloseable {
 
     /** Loads the in-memory state from a new backend. Called while there are no readers. */
     @FunctionalInterface
-    public interface EngineContent {
+    public interface BackendContent {
         /** Loads the state from {@code view}, which the caller closes. */
         void accept(ReadView view) throws StorageException;
     }
 
     /** Cancels the queued commits, and waits for the running one to finish. */
     @SuppressWarnings("NonAtomicVolatileUpdate") // only the apply loop writes
-    private void endCommits() {
-        engineNumber++;
-        CompletableFuture<Boolean> through = new CompletableFuture<>();
-        commits.submit(() -> through.complete(true));
-        if (commits.mayBeWaitedFor()) {
-            through.join();
+    private void cancelCommits() {
+        backendGeneration++;
+        CompletableFuture<Boolean> drained = new CompletableFuture<>();
+        commits.submit(() -> drained.complete(true));
+        if (commits.hasOwnThreads()) {
+            drained.join();
         } else {
-            while (!through.isDone() && commits.help()) {
+            while (!drained.isDone() && commits.tryRunNext()) {
                 // Run the queued steps on this thread. A commit that awaits a retry detects the cancellation itself.
             }
         }
@@ -422,21 +423,21 @@ public final class BufferedStorage implements RowWriter, AutoCloseable {
     /** Commits pending rows, stops the commit loop and closes the backend. Call once, after the apply loop ends. */
     @Override
     public void close() throws StorageException {
-        close(engine -> {});
+        close(backend -> {});
     }
 
     /** Like {@link #close()}, but first passes the backend to {@code last} if every commit succeeded. */
     public void close(Consumer<StateMachineStorage> last) throws StorageException {
-        commits.stopTryingAgain();
+        commits.stopRetrying();
         try {
             if (isDirty()) {
                 rotate();
             }
         } finally {
             commits.close();
-            try (StateMachineStorage engine = engineLock.engine()) {
+            try (StateMachineStorage backend = backendLock.backend()) {
                 if (pending.failure() == null) {
-                    last.accept(engine);
+                    last.accept(backend);
                 }
             }
         }

@@ -34,11 +34,11 @@ public final class ChecksummedStorage extends ForwardingStorage {
     /** The bytes that the checksum adds to each stored value. */
     public static final int CHECKSUM_BYTES = Integer.BYTES;
 
-    private final StateMachineStorage engine;
+    private final StateMachineStorage backend;
 
-    private ChecksummedStorage(StateMachineStorage engine) {
-        super(engine);
-        this.engine = engine;
+    private ChecksummedStorage(StateMachineStorage backend) {
+        super(backend);
+        this.backend = backend;
     }
 
     /**
@@ -46,25 +46,25 @@ public final class ChecksummedStorage extends ForwardingStorage {
      *
      * @throws StorageException if the backend cannot be read, in which case it is closed
      */
-    public static StateMachineStorage of(StateMachineStorage engine) throws StorageException {
+    public static StateMachineStorage of(StateMachineStorage backend) throws StorageException {
         boolean done = false;
         try {
             boolean isMarked;
             boolean hasChecksums;
-            try (ReadView view = engine.openReadView()) {
+            try (ReadView view = backend.openReadView()) {
                 isMarked = Arrays.equals(view.get(Tables.META, MARK), MARK_VALUE);
                 hasChecksums = isMarked || isEmpty(view) || hasChecksums(view);
             }
             if (hasChecksums && !isMarked) {
                 WriteBatch mark = new WriteBatch();
                 mark.put(Tables.META, MARK, MARK_VALUE);
-                DirectCommits.commit(engine, mark);
+                DirectCommits.commit(backend, mark);
             }
             done = true;
-            return hasChecksums ? new ChecksummedStorage(engine) : engine;
+            return hasChecksums ? new ChecksummedStorage(backend) : backend;
         } finally {
             if (!done) {
-                engine.close();
+                backend.close();
             }
         }
     }
@@ -103,37 +103,37 @@ public final class ChecksummedStorage extends ForwardingStorage {
 
     @Override
     public void commit(WriteBatch batch) throws StorageException {
-        engine.commit(batch.encoded(CHECKSUM_BYTES, Checksum::append));
+        backend.commit(batch.encoded(CHECKSUM_BYTES, Checksum::append));
     }
 
     @Override
     public ReadView openReadView() throws StorageException {
-        return new CheckedView(engine.openReadView());
+        return new CheckedView(backend.openReadView());
     }
 
     // ---- corruption ----
 
     /** A row whose checksum does not match. {@code value} is the stored bytes, including the checksum. */
-    public record DamagedRow(Table table, ByteString key, ByteString value) {}
+    public record CorruptRow(Table table, ByteString key, ByteString value) {}
 
     /** Scans all tables, and returns the rows whose checksum does not match. */
-    public List<DamagedRow> damagedRows() throws StorageException {
-        List<DamagedRow> damaged = new ArrayList<>();
+    public List<CorruptRow> corruptRows() throws StorageException {
+        List<CorruptRow> corrupt = new ArrayList<>();
         Checksum checksum = new Checksum();
-        try (ReadView view = engine.openReadView()) {
+        try (ReadView view = backend.openReadView()) {
             for (Table table : Tables.ALL) {
                 try (RowCursor rows = view.scan(table, EMPTY, null)) {
                     while (rows.next()) {
                         byte[] key = rows.key();
                         byte[] value = rows.value();
                         if (!checksum.matches(table, key, ByteBuffer.wrap(value), 0, value.length)) {
-                            damaged.add(new DamagedRow(table, ByteString.copyFrom(key), ByteString.copyFrom(value)));
+                            corrupt.add(new CorruptRow(table, ByteString.copyFrom(key), ByteString.copyFrom(value)));
                         }
                     }
                 }
             }
         }
-        return damaged;
+        return corrupt;
     }
 
     /**
@@ -155,18 +155,18 @@ public final class ChecksummedStorage extends ForwardingStorage {
             CRC32C crc = new CRC32C();
             crc.update(value);
             byte[] stored = Arrays.copyOf(value, value.length + CHECKSUM_BYTES);
-            ByteBuffer.wrap(stored).putInt(value.length, (int) crc.getValue() ^ place(table, key));
+            ByteBuffer.wrap(stored).putInt(value.length, (int) crc.getValue() ^ keyHash(table, key));
             return stored;
         }
 
-        private static int place(Table table, byte[] key) {
+        private static int keyHash(Table table, byte[] key) {
             return (Arrays.hashCode(key) * 31 + table.id()) * SPREAD;
         }
 
         /** Verifies a stored value, and returns it without its checksum. */
         byte[] strip(Table table, byte[] key, byte[] stored) throws StorageException {
             if (!matches(table, key, ByteBuffer.wrap(stored), 0, stored.length)) {
-                throw damaged(table, key);
+                throw corrupt(table, key);
             }
             return Arrays.copyOf(stored, stored.length - CHECKSUM_BYTES);
         }
@@ -183,11 +183,11 @@ public final class ChecksummedStorage extends ForwardingStorage {
             }
             crc.reset();
             crc.update(window.clear().position(offset).limit(end));
-            return ((int) crc.getValue() ^ place(table, key)) == row.getInt(end);
+            return ((int) crc.getValue() ^ keyHash(table, key)) == row.getInt(end);
         }
     }
 
-    private static StorageException damaged(Table table, byte[] key) {
+    private static StorageException corrupt(Table table, byte[] key) {
         return StorageException.damage("a row of table " + table.name() + " is corrupt (checksum mismatch), its key is "
                 + HexFormat.of().formatHex(key)
                 + ": check the disk, and replace the member, or restore it from a backup");
@@ -216,7 +216,7 @@ public final class ChecksummedStorage extends ForwardingStorage {
         @Override
         public int get(Table table, List<byte[]> keys, ValueTarget target) throws StorageException {
             CheckedTarget checked = new CheckedTarget(checksum, table, target);
-            return checked.run(() -> view.get(table, checked.following(keys), checked));
+            return checked.run(() -> view.get(table, checked.expectKeys(keys), checked));
         }
 
         @Override
@@ -269,7 +269,7 @@ public final class ChecksummedStorage extends ForwardingStorage {
         public int valueSize() throws StorageException {
             int stored = cursor.valueSize();
             if (stored < CHECKSUM_BYTES) {
-                throw damaged(table, key());
+                throw corrupt(table, key());
             }
             return stored - CHECKSUM_BYTES;
         }
@@ -277,7 +277,7 @@ public final class ChecksummedStorage extends ForwardingStorage {
         @Override
         public void value(ValueTarget target) throws StorageException {
             CheckedTarget checked = new CheckedTarget(checksum, table, target);
-            checked.following(List.of(key()));
+            checked.expectKeys(List.of(key()));
             checked.run(() -> {
                 cursor.value(checked);
                 return 1;
@@ -307,7 +307,7 @@ public final class ChecksummedStorage extends ForwardingStorage {
         private final Table table;
         private final ValueTarget target;
         private List<byte[]> keys = List.of();
-        private int given;
+        private int delivered;
         /** The buffer that {@link #room} last returned. It is not verified yet, as the backend may still fill it. */
         private @Nullable ByteBuffer copied;
 
@@ -318,7 +318,7 @@ public final class ChecksummedStorage extends ForwardingStorage {
         }
 
         /** Sets the keys whose values will be delivered, in order, and returns them. */
-        List<byte[]> following(List<byte[]> expected) {
+        List<byte[]> expectKeys(List<byte[]> expected) {
             keys = expected;
             return expected;
         }
@@ -329,7 +329,7 @@ public final class ChecksummedStorage extends ForwardingStorage {
                 takeCopied();
                 return count;
             } catch (MismatchException e) {
-                throw damaged(table, keys.get(given));
+                throw corrupt(table, keys.get(delivered));
             }
         }
 
@@ -345,21 +345,21 @@ public final class ChecksummedStorage extends ForwardingStorage {
             ByteBuffer row = copied;
             if (row != null) {
                 copied = null;
-                give(row, 0, row.capacity());
+                deliver(row, 0, row.capacity());
             }
         }
 
         @Override
         public void take(ByteBuffer memory, int offset, int sizeBytes) {
             takeCopied();
-            give(memory, offset, sizeBytes);
+            deliver(memory, offset, sizeBytes);
         }
 
-        private void give(ByteBuffer memory, int offset, int sizeBytes) {
-            if (!checksum.matches(table, keys.get(given), memory, offset, sizeBytes)) {
+        private void deliver(ByteBuffer memory, int offset, int sizeBytes) {
+            if (!checksum.matches(table, keys.get(delivered), memory, offset, sizeBytes)) {
                 throw new MismatchException();
             }
-            given++;
+            delivered++;
             target.take(memory, offset, sizeBytes - CHECKSUM_BYTES);
         }
     }

@@ -9,7 +9,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Commits outside the {@link EngineCommitLoop}: at startup, and while a change of backend, a snapshot or a restore
+ * Commits outside the {@link BackendCommitLoop}: at startup, and while a change of backend, a snapshot or a restore
  * fills a backend.
  */
 public final class DirectCommits {

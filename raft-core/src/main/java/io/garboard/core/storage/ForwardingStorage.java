@@ -11,54 +11,54 @@ import java.util.function.BooleanSupplier;
 /** Delegates every call that a subclass does not override. */
 abstract class ForwardingStorage implements StateMachineStorage {
 
-    private final StateMachineStorage engine;
+    private final StateMachineStorage backend;
 
-    ForwardingStorage(StateMachineStorage engine) {
-        this.engine = engine;
+    ForwardingStorage(StateMachineStorage backend) {
+        this.backend = backend;
     }
 
     @Override
     public void commit(WriteBatch batch) throws StorageException {
-        engine.commit(batch);
+        backend.commit(batch);
     }
 
     @Override
     public void sync() throws StorageException {
-        engine.sync();
+        backend.sync();
     }
 
     @Override
     public ReadView openReadView() throws StorageException {
-        return engine.openReadView();
+        return backend.openReadView();
     }
 
     @Override
     public void copyTo(Path targetDirectory) throws StorageException {
-        engine.copyTo(targetDirectory);
+        backend.copyTo(targetDirectory);
     }
 
     @Override
     public StorageSize size() throws StorageException {
-        return engine.size();
+        return backend.size();
     }
 
     @Override
     public long reclaimSpace(long stepBytesMax) throws StorageException {
-        return engine.reclaimSpace(stepBytesMax);
+        return backend.reclaimSpace(stepBytesMax);
     }
 
     @Override
-    public long reclaimSpace(long stepBytesMax, BooleanSupplier unwanted) throws StorageException {
-        return engine.reclaimSpace(stepBytesMax, unwanted);
+    public long reclaimSpace(long stepBytesMax, BooleanSupplier cancelled) throws StorageException {
+        return backend.reclaimSpace(stepBytesMax, cancelled);
     }
 
     @Override
-    public boolean rewrite(BooleanSupplier unwanted) throws StorageException {
-        return engine.rewrite(unwanted);
+    public boolean rewrite(BooleanSupplier cancelled) throws StorageException {
+        return backend.rewrite(cancelled);
     }
 
     @Override
     public void close() throws StorageException {
-        engine.close();
+        backend.close();
     }
 }

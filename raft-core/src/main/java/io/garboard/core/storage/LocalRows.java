@@ -44,18 +44,18 @@ public final class LocalRows {
      * Deletes the local rows except the WAL ID, so that the next start reads and verifies every row. There must be no
      * concurrent writer.
      */
-    public static void delete(StateMachineStorage engine) {
-        deleteRows(engine, false);
+    public static void delete(StateMachineStorage backend) {
+        deleteRows(backend, false);
     }
 
     /** Frees the space of rows that other releases have left, such as their stored index. */
-    public static void deleteAllButCheckpoint(StateMachineStorage engine) {
-        deleteRows(engine, true);
+    public static void deleteAllButCheckpoint(StateMachineStorage backend) {
+        deleteRows(backend, true);
     }
 
-    private static void deleteRows(StateMachineStorage engine, boolean keepCheckpoint) {
+    private static void deleteRows(StateMachineStorage backend, boolean keepCheckpoint) {
         WriteBatch batch = new WriteBatch();
-        try (ReadView view = engine.openReadView();
+        try (ReadView view = backend.openReadView();
                 RowCursor rows = view.scan(Tables.META, FIRST, END)) {
             while (rows.next()) {
                 boolean kept = keepCheckpoint && new String(rows.key(), US_ASCII).startsWith(CHECKPOINT);
@@ -64,7 +64,7 @@ public final class LocalRows {
                 }
             }
             if (!batch.isEmpty()) {
-                DirectCommits.commit(engine, batch);
+                DirectCommits.commit(backend, batch);
             }
         } catch (StorageException e) {
             LOG.warn("failed to delete the stored key index: {}", e.getMessage());

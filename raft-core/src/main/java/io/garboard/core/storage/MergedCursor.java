@@ -18,14 +18,14 @@ final class MergedCursor implements RowCursor {
 
     private final Source[] sources;
     private final byte[][] heads;
-    private final EngineSource engine;
+    private final BackendSource backend;
     private int current = -1;
 
-    /** @param newestFirst the pending sources; {@code engine} is older than all of them */
-    MergedCursor(List<Source> newestFirst, RowCursor engine) throws StorageException {
-        this.engine = new EngineSource(engine);
+    /** @param newestFirst the pending sources; {@code backend} is older than all of them */
+    MergedCursor(List<Source> newestFirst, RowCursor backend) throws StorageException {
+        this.backend = new BackendSource(backend);
         sources = newestFirst.toArray(new Source[newestFirst.size() + 1]);
-        sources[newestFirst.size()] = this.engine;
+        sources[newestFirst.size()] = this.backend;
         heads = new byte[sources.length][];
         for (int i = 0; i < sources.length; i++) {
             heads[i] = sources[i].next();
@@ -35,7 +35,7 @@ final class MergedCursor implements RowCursor {
     @Override
     public boolean next() throws StorageException {
         if (sources.length == 1) {
-            return nextOfEngine();
+            return nextOfBackend();
         }
         do {
             passCurrent();
@@ -44,9 +44,9 @@ final class MergedCursor implements RowCursor {
         return current >= 0;
     }
 
-    private boolean nextOfEngine() throws StorageException {
+    private boolean nextOfBackend() throws StorageException {
         if (current == 0) {
-            heads[0] = engine.next();
+            heads[0] = backend.next();
         }
         current = 0;
         return heads[0] != null;
@@ -93,7 +93,7 @@ final class MergedCursor implements RowCursor {
 
     @Override
     public void close() {
-        engine.cursor.close();
+        backend.cursor.close();
     }
 
     /** One of the sorted sources that are merged. Starts before its first row. */
@@ -118,7 +118,7 @@ final class MergedCursor implements RowCursor {
     }
 
     /** The backend's rows within a range. */
-    private record EngineSource(RowCursor cursor) implements Source {
+    private record BackendSource(RowCursor cursor) implements Source {
 
         @Override
         public byte @Nullable [] next() throws StorageException {

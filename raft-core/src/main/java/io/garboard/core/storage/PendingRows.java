@@ -38,12 +38,12 @@ final class PendingRows {
     private @Nullable StorageException failure;
 
     /** @param committed the last entry that the backend has committed */
-    PendingRows(BufferLimits limits, AppliedPosition committed, long engineBytes) {
+    PendingRows(BufferLimits limits, AppliedPosition committed, long backendBytes) {
         this.limits = limits;
         this.committed = committed;
         this.applied = committed;
         this.live = new Batch(committed);
-        live.engineBytes = engineBytes;
+        live.backendBytes = backendBytes;
         this.batches = new Batch[] {live};
     }
 
@@ -108,10 +108,10 @@ final class PendingRows {
     }
 
     /** Drops all pending rows, and continues from the position of a replacement backend. */
-    void restart(AppliedPosition position, long engineBytes) {
+    void restart(AppliedPosition position, long backendBytes) {
         synchronized (lock) {
             live = new Batch(position);
-            live.engineBytes = engineBytes;
+            live.backendBytes = backendBytes;
             batches = new Batch[] {live};
             applied = position;
             committed = position;
@@ -121,10 +121,10 @@ final class PendingRows {
     // ---- commit loop ----
 
     /** Removes {@code frozen}, which must be the oldest batch, after the backend has committed it. */
-    void removeCommitted(Batch frozen, long engineBytes) {
+    void removeCommitted(Batch frozen, long backendBytes) {
         synchronized (lock) {
             committed = frozen.applied;
-            batches[1].engineBytes = engineBytes;
+            batches[1].backendBytes = backendBytes;
             batches = Arrays.copyOfRange(batches, 1, batches.length);
         }
     }
@@ -164,7 +164,7 @@ final class PendingRows {
     /** Returns the size of the backend's rows plus the pending rows, without counting any batch twice. */
     long usedBytes() {
         Batch[] all = batches;
-        long bytes = all[0].engineBytes;
+        long bytes = all[0].backendBytes;
         for (Batch batch : all) {
             bytes += batch.sizeBytes;
         }
@@ -196,7 +196,7 @@ final class PendingRows {
         /** Written by the apply loop alone, read by any thread. */
         private volatile long sizeBytes;
         /** The size of the backend's rows; set when this becomes the oldest batch. */
-        private volatile long engineBytes;
+        private volatile long backendBytes;
 
         Batch(AppliedPosition applied) {
             this.applied = applied;

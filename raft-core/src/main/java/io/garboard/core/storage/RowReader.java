@@ -20,15 +20,15 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RowReader implements AutoCloseable {
 
-    private final EngineLock engineLock;
+    private final BackendLock backendLock;
     private final PendingRows.Batch[] pending;
     private final boolean waits;
     private @Nullable ReadView view;
 
     /** @param pending oldest first */
-    RowReader(EngineLock engineLock, PendingRows.Batch[] pending, boolean waits) {
+    RowReader(BackendLock backendLock, PendingRows.Batch[] pending, boolean waits) {
         this.waits = waits;
-        this.engineLock = engineLock;
+        this.backendLock = backendLock;
         this.pending = pending;
     }
 
@@ -102,7 +102,7 @@ public final class RowReader implements AutoCloseable {
     private ReadView view() throws StorageException {
         ReadView opened = view;
         if (opened == null) {
-            opened = waits ? engineLock.awaitReadView() : engineLock.openReadView();
+            opened = waits ? backendLock.awaitReadView() : backendLock.openReadView();
             view = opened;
         }
         return opened;
@@ -115,7 +115,7 @@ public final class RowReader implements AutoCloseable {
                 view.close();
             } finally {
                 view = null;
-                engineLock.release();
+                backendLock.release();
             }
         }
     }

@@ -136,8 +136,8 @@ final class TableDigests {
     }
 
     /** Returns the digests as they will be after {@code batch} commits; this object if they do not change. */
-    TableDigests after(WriteBatch batch, StateMachineStorage engine) throws StorageException {
-        try (Update update = new Update(this, engine)) {
+    TableDigests after(WriteBatch batch, StateMachineStorage backend) throws StorageException {
+        try (Update update = new Update(this, backend)) {
             batch.forEach(update);
             return Arrays.equals(update.sums, sums) && update.inserted.isEmpty()
                     ? this
@@ -157,7 +157,7 @@ final class TableDigests {
             }
         }
 
-        private final StateMachineStorage engine;
+        private final StateMachineStorage backend;
         private final long[] sums;
         private byte[] highestKey;
 
@@ -170,8 +170,8 @@ final class TableDigests {
 
         private @Nullable ReadView view;
 
-        Update(TableDigests before, StateMachineStorage engine) {
-            this.engine = engine;
+        Update(TableDigests before, StateMachineStorage backend) {
+            this.backend = backend;
             this.sums = before.sums.clone();
             this.highestKey = before.highestKey;
         }
@@ -210,7 +210,7 @@ final class TableDigests {
                 return Digest.of(table, key, insertedValues.get(at));
             }
             if (view == null) {
-                view = engine.openReadView();
+                view = backend.openReadView();
             }
             byte[] value = view.get(table, key);
             return value == null ? Digest.ABSENT : Digest.of(table, key, value);

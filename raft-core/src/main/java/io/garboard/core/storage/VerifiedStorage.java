@@ -1,6 +1,6 @@
 package io.garboard.core.storage;
 
-import io.garboard.core.storage.ChecksummedStorage.DamagedRow;
+import io.garboard.core.storage.ChecksummedStorage.CorruptRow;
 import io.garboard.spi.storage.ReadView;
 import io.garboard.spi.storage.RowCursor;
 import io.garboard.spi.storage.StateMachineStorage;
@@ -19,12 +19,12 @@ import org.jspecify.annotations.Nullable;
  */
 public final class VerifiedStorage extends ForwardingStorage {
 
-    private final ChecksummedStorage engine;
+    private final ChecksummedStorage backend;
     private volatile TableDigests digests;
 
-    private VerifiedStorage(ChecksummedStorage engine, TableDigests digests) {
-        super(engine);
-        this.engine = engine;
+    private VerifiedStorage(ChecksummedStorage backend, TableDigests digests) {
+        super(backend);
+        this.backend = backend;
         this.digests = digests;
     }
 
@@ -33,15 +33,15 @@ public final class VerifiedStorage extends ForwardingStorage {
      *
      * @throws StorageException if the backend cannot be read, in which case it is closed
      */
-    public static StateMachineStorage of(StateMachineStorage backend) throws StorageException {
-        if (!(ChecksummedStorage.of(backend) instanceof ChecksummedStorage engine)) {
-            return backend;
+    public static StateMachineStorage of(StateMachineStorage unwrapped) throws StorageException {
+        if (!(ChecksummedStorage.of(unwrapped) instanceof ChecksummedStorage backend)) {
+            return unwrapped;
         }
-        try (ReadView view = engine.openReadView()) {
+        try (ReadView view = backend.openReadView()) {
             TableDigests stored = TableDigests.read(view);
-            return new VerifiedStorage(engine, stored != null ? stored : TableDigests.compute(view));
+            return new VerifiedStorage(backend, stored != null ? stored : TableDigests.compute(view));
         } catch (StorageException | RuntimeException e) {
-            engine.close();
+            backend.close();
             throw e;
         }
     }
@@ -67,10 +67,10 @@ public final class VerifiedStorage extends ForwardingStorage {
     }
 
     /** Returns the bytes that count towards the quota. A backend without digests reports its own usage instead. */
-    public static long rowBytes(StateMachineStorage engine) throws StorageException {
-        return engine instanceof VerifiedStorage verified
+    public static long rowBytes(StateMachineStorage backend) throws StorageException {
+        return backend instanceof VerifiedStorage verified
                 ? verified.digests.rowBytes()
-                : engine.size().inUseBytes();
+                : backend.size().inUseBytes();
     }
 
     /** Predicts {@link #rowBytes(StateMachineStorage)} from a row count and the total size of the values. */
@@ -79,30 +79,30 @@ public final class VerifiedStorage extends ForwardingStorage {
     }
 
     /** The rows with a bad checksum. */
-    public List<DamagedRow> damagedRows() throws StorageException {
-        return engine.damagedRows();
+    public List<CorruptRow> corruptRows() throws StorageException {
+        return backend.corruptRows();
     }
 
     /** Deletes the rows, recomputes the digests from the remaining ones, and fsyncs. */
-    public void drop(List<DamagedRow> rows) throws StorageException {
+    public void drop(List<CorruptRow> rows) throws StorageException {
         WriteBatch batch = new WriteBatch();
         rows.forEach(row -> batch.delete(row.table(), row.key().toByteArray()));
-        DirectCommits.commit(engine, batch);
-        try (ReadView view = engine.openReadView()) {
+        DirectCommits.commit(backend, batch);
+        try (ReadView view = backend.openReadView()) {
             digests = TableDigests.compute(view);
         }
         batch.clear();
         digests.putTo(batch);
-        DirectCommits.commit(engine, batch);
-        engine.sync();
+        DirectCommits.commit(backend, batch);
+        backend.sync();
     }
 
     @Override
     public void commit(WriteBatch batch) throws StorageException {
-        TableDigests next = digests.after(batch, engine);
+        TableDigests next = digests.after(batch, backend);
         if (next.equals(digests)) {
             // Do not rewrite the unchanged digests: a full backend accepts only batches of deletions.
-            engine.commit(batch);
+            backend.commit(batch);
             return;
         }
         WriteBatch extended = new WriteBatch();
@@ -118,13 +118,13 @@ public final class VerifiedStorage extends ForwardingStorage {
             }
         });
         next.putTo(extended);
-        engine.commit(extended);
+        backend.commit(extended);
         digests = next;
     }
 
     @Override
     public ReadView openReadView() throws StorageException {
-        return new VerifyingView(engine.openReadView());
+        return new VerifyingView(backend.openReadView());
     }
 
     private record VerifyingView(ReadView view) implements ReadView {

@@ -10,7 +10,7 @@ import java.util.concurrent.locks.LockSupport;
 
 /**
  * A large file that may share a disk with the WAL, fsynced every few megabytes. Otherwise the kernel collects gigabytes of dirty
- * pages, and the WAL's fsyncs queue behind their writeback. This makes no promise of durability: call {@link #force} for that.
+ * pages, and the WAL's fsyncs queue behind their writeback. This makes no promise of durability: call {@link #fsync} for that.
  */
 public final class BulkFile implements DiskFile {
 
@@ -82,13 +82,13 @@ public final class BulkFile implements DiskFile {
         dirtyBytes += source.remaining();
         file.write(source, position);
         if (dirtyBytes >= FSYNC_BYTES) {
-            force();
+            fsync();
         }
     }
 
     @Override
-    public void force() throws IOException {
-        file.force();
+    public void fsync() throws IOException {
+        file.fsync();
         dirtyBytes = 0;
     }
 

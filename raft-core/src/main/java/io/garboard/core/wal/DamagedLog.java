@@ -84,16 +84,16 @@ public final class DamagedLog {
 
     private void begin(Segment.Header header) {
         boolean follows = header.sequence() == sequence + 1 && header.previousChecksum() == checksum;
-        if (!follows || header.beginsAnew()) {
+        if (!follows || header.resetsLog()) {
             gap();
         }
         sequence = header.sequence();
         checksum = header.checksum();
-        endsWith(header.start());
+        truncateAfter(header.start());
     }
 
     /** Sets the end of the log, and drops any salvaged entries after it. */
-    private void endsWith(LogPosition position) {
+    private void truncateAfter(LogPosition position) {
         end = position;
         if (position.index() <= applied.index()) {
             followsApplied = true;
@@ -111,7 +111,7 @@ public final class DamagedLog {
         checksum = frame.checksum();
         Frame.Records records = frame.records();
         for (Entry entry : records.entries()) {
-            endsWith(new LogPosition(entry.index() - 1, 0));
+            truncateAfter(new LogPosition(entry.index() - 1, 0));
             if (followsApplied && entry.index() > applied.index()) {
                 entries.add(entry);
             }
@@ -140,10 +140,10 @@ public final class DamagedLog {
 
     /** Returns the consecutive salvaged entries that follow {@link #start}. */
     List<Entry> entries() {
-        return isWhole() ? entries : entriesBeforeGap;
+        return isComplete() ? entries : entriesBeforeGap;
     }
 
-    private boolean isWhole() {
+    private boolean isComplete() {
         return followsApplied || (end != null && end.index() <= applied.index());
     }
 
@@ -156,9 +156,9 @@ public final class DamagedLog {
         }
         long lastIndex = applied.index() + entries().size();
         // A commit index from after a gap may refer to entries that replaced the ones before the gap.
-        long known = isWhole() ? last.commitIndex() : commitIndexBeforeGap;
+        long known = isComplete() ? last.commitIndex() : commitIndexBeforeGap;
         long commitIndex = Math.min(Math.max(known, applied.index()), lastIndex);
-        LogPosition missing = isWhole() || lastEnd.isBefore(last.missing()) ? last.missing() : lastEnd;
+        LogPosition missing = isComplete() || lastEnd.isBefore(last.missing()) ? last.missing() : lastEnd;
         return new HardState(last.term(), last.votedFor(), commitIndex, missing);
     }
 
@@ -169,6 +169,6 @@ public final class DamagedLog {
 
     /** Returns whether some entries could not be salvaged, and must be recovered from other members. */
     public boolean lacksEntries() {
-        return !isWhole();
+        return !isComplete();
     }
 }

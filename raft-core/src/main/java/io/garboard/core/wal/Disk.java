@@ -25,7 +25,7 @@ public interface Disk {
     }
 
     /**
-     * Renames a file or directory atomically. The rename is durable once {@link #forceDirectory} returns. An open file
+     * Renames a file or directory atomically. The rename is durable once {@link #fsyncDirectory} returns. An open file
      * stays open. A directory can replace only an empty directory.
      */
     void rename(Path from, Path to) throws IOException;
@@ -42,7 +42,7 @@ public interface Disk {
     }
 
     /** Makes renames, new files and deletions in the directory durable. */
-    void forceDirectory(Path directory) throws IOException;
+    void fsyncDirectory(Path directory) throws IOException;
 
     /**
      * Takes an exclusive lock that lasts until it is closed or the process ends.

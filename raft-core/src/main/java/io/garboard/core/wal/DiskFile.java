@@ -12,9 +12,9 @@ public interface DiskFile extends Closeable {
     /** Fills the buffer from {@code position}, up to the end of the file. Returns the number of bytes read. */
     int read(ByteBuffer target, long position) throws IOException;
 
-    /** Writes the whole buffer; the file grows if it must. Durable once {@link #force} returns. */
+    /** Writes the whole buffer; the file grows if it must. Durable once {@link #fsync} returns. */
     void write(ByteBuffer source, long position) throws IOException;
 
     /** Fsyncs the file. If this throws, the content on disk is unknown. */
-    void force() throws IOException;
+    void fsync() throws IOException;
 }

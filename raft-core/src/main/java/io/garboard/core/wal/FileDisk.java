@@ -91,7 +91,7 @@ public final class FileDisk implements Disk {
     }
 
     @Override
-    public void forceDirectory(Path directory) throws IOException {
+    public void fsyncDirectory(Path directory) throws IOException {
         DurableFiles.fsync(directory);
     }
 
@@ -159,7 +159,7 @@ public final class FileDisk implements Disk {
         }
 
         @Override
-        public void force() throws IOException {
+        public void fsync() throws IOException {
             channel.force(false);
         }
 

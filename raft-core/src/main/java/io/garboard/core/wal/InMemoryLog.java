@@ -101,12 +101,12 @@ final class InMemoryLog {
     }
 
     /** Returns whether an entry with this index would directly follow the last entry, or replace an existing one. */
-    boolean canTake(long index) {
+    boolean canAppend(long index) {
         return index >= firstIndex() && index <= lastIndex() + 1;
     }
 
     void add(Entry entry, long sequence, int framePosition) {
-        cutAfter(entry.index() - 1);
+        truncateAfter(entry.index() - 1);
         int slot = head + count;
         if (slot == terms.length) {
             resize(head > terms.length / 2 ? terms.length : terms.length * 2);
@@ -121,10 +121,10 @@ final class InMemoryLog {
     }
 
     /** Drops the entries after {@code index}. */
-    void cutAfter(long index) {
+    void truncateAfter(long index) {
         if (index < lastIndex()) {
             count = (int) (index - base.index());
-            tail.cutAfter(index);
+            tail.truncateAfter(index);
         }
     }
 
@@ -142,7 +142,7 @@ final class InMemoryLog {
     }
 
     /** Evicts the entries up to {@code index} from the cache. They remain in the log. */
-    void forget(long index) {
+    void evictUpTo(long index) {
         tail.dropUpTo(index);
     }
 
@@ -201,7 +201,7 @@ final class InMemoryLog {
             return entry;
         }
 
-        void cutAfter(long index) {
+        void truncateAfter(long index) {
             while (count > 0 && first + count - 1 > index) {
                 bytes -= costOf(at(first + count - 1));
                 ring[(head + count - 1) % ring.length] = null;

@@ -27,14 +27,14 @@ public record MarkerFiles(Disk disk, Path directory) {
     public void add(String name) throws IOException {
         disk.createDirectories(directory);
         disk.create(directory.resolve(name)).close();
-        disk.forceDirectory(directory);
+        disk.fsyncDirectory(directory);
     }
 
     /** Deletes the marker file if it exists, and fsyncs the directory. */
     public void remove(String name) throws IOException {
         if (contains(name)) {
             disk.delete(directory.resolve(name));
-            disk.forceDirectory(directory);
+            disk.fsyncDirectory(directory);
         }
     }
 

@@ -77,7 +77,7 @@ final class Recovery {
             try (DiskFile file = disk.open(path)) {
                 file.read(header.clear(), 0);
             }
-            if (Segment.Header.decode(path, header.flip()).beginsAnew()) {
+            if (Segment.Header.decode(path, header.flip()).resetsLog()) {
                 return i;
             }
         }
@@ -94,7 +94,7 @@ final class Recovery {
         beginSegment(segment);
         for (Frame frame = segment.next(buffer); frame != null; frame = segment.next(buffer)) {
             replay(segment, frame);
-            segment.found(frame);
+            segment.advancePast(frame);
         }
         if (last) {
             endLog(segment, buffer);
@@ -132,17 +132,17 @@ final class Recovery {
             image.begin(start);
             return;
         }
-        if (!image.canTake(start.index() + 1) || image.term(start.index()) != start.term()) {
+        if (!image.canAppend(start.index() + 1) || image.term(start.index()) != start.term()) {
             throw new WalCorruptException(segment.path(), 0, "the segment does not continue the one before it");
         }
-        image.cutAfter(start.index());
+        image.truncateAfter(start.index());
     }
 
     private void replay(Segment segment, Frame frame) throws WalCorruptException {
         try {
             Frame.Records records = frame.records();
             for (Entry entry : records.entries()) {
-                if (!image.canTake(entry.index())) {
+                if (!image.canAppend(entry.index())) {
                     throw new IllegalArgumentException("entry " + entry.index() + " after " + image.lastIndex());
                 }
                 image.add(entry, segment.sequence(), (int) segment.end());
@@ -160,7 +160,7 @@ final class Recovery {
         if (buffer.isZeroFrom(end)) {
             return;
         }
-        if (isDamaged(buffer, end, segment.header().salt())) {
+        if (isCorrupt(buffer, end, segment.header().salt())) {
             throw new WalCorruptException(
                     segment.path(), segment.end(), "a record is unreadable, although it was fsynced before later ones");
         }
@@ -173,7 +173,7 @@ final class Recovery {
     }
 
     /** Returns whether a later frame proves that the data at {@code end} was fsynced, and so is not a torn write. */
-    private static boolean isDamaged(SegmentReader buffer, int end, int salt) throws IOException {
+    private static boolean isCorrupt(SegmentReader buffer, int end, int salt) throws IOException {
         for (int at = end; buffer.hasRoomForFrame(at); at += Frame.ALIGNMENT) {
             Frame frame = buffer.frame(at, salt);
             if (frame != null && frame.durable() > end) {

@@ -58,19 +58,14 @@ final class Segment implements Closeable {
      * <p>If {@code start} is before the end of the previous segment, the log is truncated after {@code start}.
      */
     record Header(
-            long sequence,
-            WalIdentity identity,
-            LogPosition start,
-            int previousChecksum,
-            boolean beginsAnew,
-            int salt) {
+            long sequence, WalIdentity identity, LogPosition start, int previousChecksum, boolean resetsLog, int salt) {
 
         static final int BYTES = 64;
 
         private static final long MAGIC = 0x4741524257414c02L;
         private static final long MAGIC_OF_VERSION_1 = 0x4741524257414c01L;
         private static final int SALT_AT = 56;
-        private static final int BEGINS_ANEW = 1;
+        private static final int RESETS_LOG = 1;
 
         String fileName() {
             return String.format("%016x-%016x.wal", sequence, start.index() + 1);
@@ -85,7 +80,7 @@ final class Segment implements Closeable {
             buffer.putLong(start.index())
                     .putLong(start.term())
                     .putInt(previousChecksum)
-                    .putInt(beginsAnew ? BEGINS_ANEW : 0);
+                    .putInt(resetsLog ? RESETS_LOG : 0);
             if (salt != 0) {
                 buffer.putInt(salt);
             }
@@ -108,7 +103,7 @@ final class Segment implements Closeable {
                     new WalIdentity(buffer.getLong(16), buffer.getLong(24)),
                     new LogPosition(buffer.getLong(32), buffer.getLong(40)),
                     buffer.getInt(48),
-                    buffer.getInt(52) == BEGINS_ANEW,
+                    buffer.getInt(52) == RESETS_LOG,
                     magic == MAGIC ? buffer.getInt(SALT_AT) : 0);
         }
 
@@ -218,7 +213,7 @@ final class Segment implements Closeable {
     }
 
     /** Advances the end of the segment past a frame that recovery has read. */
-    void found(Frame frame) {
+    void advancePast(Frame frame) {
         advance(frame.sizeBytes(), frame.checksum());
         durable = Math.max(durable, frame.durable());
     }
@@ -234,17 +229,17 @@ final class Segment implements Closeable {
         checksum = other.checksum;
     }
 
-    void force() throws IOException {
-        file.force();
+    void fsync() throws IOException {
+        file.fsync();
         durable = end;
     }
 
-    /** Fsyncs without changing this object, so any thread may call it. Do not write until {@link #synced}. */
-    void sync() throws IOException {
-        file.force();
+    /** Fsyncs without changing this object, so any thread may call it. Do not write until {@link #markFsynced}. */
+    void fsyncFile() throws IOException {
+        file.fsync();
     }
 
-    void synced() {
+    void markFsynced() {
         durable = end;
     }
 
@@ -270,7 +265,7 @@ final class Segment implements Closeable {
     /** Overwrites everything after the last frame with zeros, and fsyncs. */
     void zeroRest() throws IOException {
         ZeroFiller.write(file, end, file.size());
-        force();
+        fsync();
     }
 
     @Override

@@ -72,13 +72,13 @@ final class SegmentAllocator {
         Path path = nextPath();
         DiskFile file = disk.create(path);
         ZeroFiller.write(file, 0, options.smallSegmentBytes());
-        force(file);
+        fsync(file);
         return new Blank(path, file);
     }
 
-    private void force(DiskFile file) throws IOException {
-        if (options.force()) {
-            file.force();
+    private void fsync(DiskFile file) throws IOException {
+        if (options.fsync()) {
+            file.fsync();
         }
     }
 
@@ -99,10 +99,10 @@ final class SegmentAllocator {
         Blank blank = null;
         try {
             blank = new Blank(path, disk.create(path));
-            for (long at = 0; at < options.segmentBytes() && !closed; at += ZeroFiller.SLICE_BYTES) {
-                ZeroFiller.writeSlice(blank.file(), at, options.segmentBytes());
-                force(blank.file());
-                if (at + ZeroFiller.SLICE_BYTES < options.segmentBytes()) {
+            for (long at = 0; at < options.segmentBytes() && !closed; at += ZeroFiller.CHUNK_BYTES) {
+                ZeroFiller.writeChunk(blank.file(), at, options.segmentBytes());
+                fsync(blank.file());
+                if (at + ZeroFiller.CHUNK_BYTES < options.segmentBytes()) {
                     LockSupport.parkNanos(PAUSE_NANOS);
                 }
             }

@@ -21,7 +21,7 @@ final class SegmentChain implements Closeable {
 
     private static final Logger LOG = LoggerFactory.getLogger(SegmentChain.class);
 
-    private static final String FORCE_FAILED = WriteAheadLog.FSYNC_FAILED_NAME;
+    private static final String FSYNC_FAILED = WriteAheadLog.FSYNC_FAILED_NAME;
 
     /** A segment that still has a temporary file name, so that it is discarded after a crash. */
     record Unpublished(Path temporaryPath, DiskFile file, Segment segment) {}
@@ -29,7 +29,7 @@ final class SegmentChain implements Closeable {
     private final Disk disk;
     private final Path directory;
     private final WalOptions options;
-    private final DurationObserver forceDurations;
+    private final DurationObserver fsyncDurations;
     private final SegmentAllocator allocator;
     private final ArrayDeque<Segment> segments = new ArrayDeque<>();
 
@@ -37,7 +37,7 @@ final class SegmentChain implements Closeable {
         this.disk = environment.disk();
         this.directory = directory;
         this.options = options;
-        this.forceDurations = environment.forceDurations();
+        this.fsyncDurations = environment.fsyncDurations();
         this.allocator = new SegmentAllocator(disk, directory, options, environment.background());
     }
 
@@ -55,25 +55,25 @@ final class SegmentChain implements Closeable {
 
     /** Fsyncs the last segment and the directory, since recovered data and names may be only in the page cache. */
     private void makeDurable() throws IOException {
-        if (!options.force()) {
+        if (!options.fsync()) {
             return;
         }
-        boolean forceFailed = disk.list(directory).contains(FORCE_FAILED);
-        if (forceFailed) {
-            writeLastAgain();
+        boolean fsyncFailed = disk.list(directory).contains(FSYNC_FAILED);
+        if (fsyncFailed) {
+            rewriteLastSegment();
         }
-        force(last());
-        disk.forceDirectory(directory);
-        if (forceFailed) {
-            disk.delete(directory.resolve(FORCE_FAILED));
+        fsync(last());
+        disk.fsyncDirectory(directory);
+        if (fsyncFailed) {
+            disk.delete(directory.resolve(FSYNC_FAILED));
         }
     }
 
     /** Rewrites the last segment to a new file. Rewriting in place could corrupt its durable part in a crash. */
-    private void writeLastAgain() throws IOException {
+    private void rewriteLastSegment() throws IOException {
         Unpublished copy = prepare(last().header());
         copy.segment().copyFrames(last());
-        copy.segment().force();
+        copy.segment().fsync();
         publish(copy);
         segments.removeLast().close();
         segments.addLast(copy.segment());
@@ -83,9 +83,9 @@ final class SegmentChain implements Closeable {
      * Leaves a marker that tells the next process to rewrite the last segment. After a failed fsync, Linux treats the
      * unwritten pages as clean. That ends with a reboot, so the marker need not be durable.
      */
-    private void noteFailedForce() {
+    private void recordFailedFsync() {
         try {
-            disk.create(directory.resolve(FORCE_FAILED)).close();
+            disk.create(directory.resolve(FSYNC_FAILED)).close();
         } catch (IOException e) {
             LOG.warn("failed to record an fsync failure: {}", e.toString());
         }
@@ -125,7 +125,7 @@ final class SegmentChain implements Closeable {
      * Returns whether the last segment accepts the frame. It may grow to twice the segment size while the next is being
      * preallocated, because creating a small segment would cost four fsyncs just when the disk is busy.
      */
-    boolean lastTakes(long frameBytes) {
+    boolean fitsInLastSegment(long frameBytes) {
         long grownBytesMax = Math.min(2 * options.segmentBytes(), WalOptions.SEGMENT_BYTES_MAX);
         return last().hasRoomFor(frameBytes) || (last().end() + frameBytes <= grownBytesMax && allocator.isPreparing());
     }
@@ -133,8 +133,8 @@ final class SegmentChain implements Closeable {
     /** Starts the next segment. All earlier segments must already be fsynced. */
     void add(Segment.Header header) throws IOException {
         Unpublished next = prepare(header);
-        if (options.force()) {
-            next.file().force();
+        if (options.fsync()) {
+            next.file().fsync();
         }
         publish(next);
         segments.addLast(next.segment());
@@ -159,15 +159,15 @@ final class SegmentChain implements Closeable {
 
     private void publish(Unpublished next) throws IOException {
         disk.rename(next.temporaryPath(), next.segment().path());
-        if (options.force()) {
-            disk.forceDirectory(directory);
+        if (options.fsync()) {
+            disk.fsyncDirectory(directory);
         }
     }
 
     /** Deletes the segments before this sequence number, unless crash recovery could still need them. */
     void dropBefore(long sequence) throws IOException {
         // Until the last segment has an fsynced frame, only earlier ones hold a durable term and vote.
-        if (options.force() && sequence == last().sequence() && last().durable() == Segment.Header.BYTES) {
+        if (options.fsync() && sequence == last().sequence() && last().durable() == Segment.Header.BYTES) {
             return;
         }
         while (segments.getFirst().sequence() < sequence) {
@@ -182,27 +182,27 @@ final class SegmentChain implements Closeable {
     }
 
     /** Fsyncs the segment if it has unsynced data, unless fsync is disabled. */
-    void force(Segment segment) throws IOException {
-        if (options.force() && segment.durable() != segment.end()) {
-            sync(segment);
-            segment.synced();
+    void fsync(Segment segment) throws IOException {
+        if (options.fsync() && segment.durable() != segment.end()) {
+            fsyncFile(segment);
+            segment.markFsynced();
         }
     }
 
     boolean syncs() {
-        return options.force();
+        return options.fsync();
     }
 
-    /** Runs {@link Segment#sync}, and records its duration or failure. May be called on any thread. */
-    void sync(Segment segment) throws IOException {
+    /** Runs {@link Segment#fsyncFile}, and records its duration or failure. May be called on any thread. */
+    void fsyncFile(Segment segment) throws IOException {
         long begin = System.nanoTime();
         try {
-            segment.sync();
+            segment.fsyncFile();
         } catch (IOException e) {
-            noteFailedForce();
+            recordFailedFsync();
             throw e;
         }
-        forceDurations.observeNanos(System.nanoTime() - begin);
+        fsyncDurations.observeNanos(System.nanoTime() - begin);
     }
 
     /** Stops the background preallocation and deletion of files, and waits for both to end. */

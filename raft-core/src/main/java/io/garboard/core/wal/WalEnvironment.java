@@ -9,18 +9,18 @@ import java.util.random.RandomGenerator;
  *
  * @param background preallocates and deletes files, one task at a time; shut it down after the WAL is closed
  * @param random supplies checksum salts, which clients must not be able to predict; see {@link Frame}
- * @param forceDurations records the duration of each fsync
+ * @param fsyncDurations records the duration of each fsync
  * @param writeDurations records the duration of each append, excluding its fsync
  */
 public record WalEnvironment(
         Disk disk,
         Executor background,
         RandomGenerator random,
-        DurationObserver forceDurations,
+        DurationObserver fsyncDurations,
         DurationObserver writeDurations) {
 
-    public WalEnvironment(Disk disk, Executor background, RandomGenerator random, DurationObserver forceDurations) {
-        this(disk, background, random, forceDurations, DurationObserver.NONE);
+    public WalEnvironment(Disk disk, Executor background, RandomGenerator random, DurationObserver fsyncDurations) {
+        this(disk, background, random, fsyncDurations, DurationObserver.NONE);
     }
 
     /** Creates an environment for a WAL that is open only briefly. All work runs on the caller's thread. */

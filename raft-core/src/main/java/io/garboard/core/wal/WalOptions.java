@@ -6,10 +6,10 @@ package io.garboard.core.wal;
  * @param segmentBytes the size of a preallocated segment
  * @param smallSegmentBytes the size of the first segment, and of any created when preallocation falls behind
  * @param cacheBytes how much entry data is kept in memory; older entries are read from disk
- * @param force whether to fsync. Under {@code --unsafe-no-fsync} it is false, and a machine crash may lose acknowledged
+ * @param fsync whether to fsync. Under {@code --unsafe-no-fsync} it is false, and a machine crash may lose acknowledged
  *     writes, or the whole WAL
  */
-public record WalOptions(long segmentBytes, long smallSegmentBytes, long cacheBytes, boolean force) {
+public record WalOptions(long segmentBytes, long smallSegmentBytes, long cacheBytes, boolean fsync) {
 
     static final long SEGMENT_BYTES_MAX = 1L << 30;
 
@@ -24,14 +24,14 @@ public record WalOptions(long segmentBytes, long smallSegmentBytes, long cacheBy
 
     /** Returns options for a WAL that is open only briefly, where preallocating a large segment would be wasted. */
     public WalOptions withSmallSegments() {
-        return new WalOptions(smallSegmentBytes, smallSegmentBytes, cacheBytes, force);
+        return new WalOptions(smallSegmentBytes, smallSegmentBytes, cacheBytes, fsync);
     }
 
     public WalOptions withCacheBytes(long bytes) {
-        return new WalOptions(segmentBytes, smallSegmentBytes, bytes, force);
+        return new WalOptions(segmentBytes, smallSegmentBytes, bytes, fsync);
     }
 
-    public WalOptions withForce(boolean on) {
+    public WalOptions withFsync(boolean on) {
         return new WalOptions(segmentBytes, smallSegmentBytes, cacheBytes, on);
     }
 }

@@ -77,7 +77,7 @@ public final class WriteAheadLog implements LogReader, Closeable {
      * @throws WalCorruptException if no segment has a valid header
      */
     public static @Nullable WalIdentity identity(Disk disk, Path directory) throws IOException {
-        WalCorruptException damage = null;
+        WalCorruptException corruption = null;
         for (String name : Recovery.segmentNames(disk, directory)) {
             Path path = directory.resolve(name);
             ByteBuffer header = ByteBuffer.allocate(Segment.Header.BYTES);
@@ -87,11 +87,11 @@ public final class WriteAheadLog implements LogReader, Closeable {
             try {
                 return Segment.Header.decode(path, header.flip()).identity();
             } catch (WalCorruptException e) {
-                damage = damage == null ? e : damage;
+                corruption = corruption == null ? e : corruption;
             }
         }
-        if (damage != null) {
-            throw damage;
+        if (corruption != null) {
+            throw corruption;
         }
         return null;
     }
@@ -157,9 +157,9 @@ public final class WriteAheadLog implements LogReader, Closeable {
      * @throws IOException if the new WAL cannot be written, or the directory is locked
      */
     public static void replace(
-            WalEnvironment environment, Path directory, WalIdentity identity, WalOptions options, DamagedLog damaged)
+            WalEnvironment environment, Path directory, WalIdentity identity, WalOptions options, DamagedLog salvaged)
             throws IOException {
-        replace(environment, directory, identity, options, damaged.start(), damaged.entries(), damaged.state());
+        replace(environment, directory, identity, options, salvaged.start(), salvaged.entries(), salvaged.state());
     }
 
     /** Atomically replaces the WAL with these entries, which follow {@code start}, and this hard state. */
@@ -180,9 +180,9 @@ public final class WriteAheadLog implements LogReader, Closeable {
     }
 
     /** Returns the header for a new segment, with a random salt that is never 0. */
-    private Segment.Header header(long sequence, LogPosition start, int previousChecksum, boolean beginsAnew) {
+    private Segment.Header header(long sequence, LogPosition start, int previousChecksum, boolean resetsLog) {
         int salt = random.nextInt();
-        return new Segment.Header(sequence, identity, start, previousChecksum, beginsAnew, salt == 0 ? 1 : salt);
+        return new Segment.Header(sequence, identity, start, previousChecksum, resetsLog, salt == 0 ? 1 : salt);
     }
 
     // ---- writing ----
@@ -191,10 +191,10 @@ public final class WriteAheadLog implements LogReader, Closeable {
      * Appends entries, which may replace the tail of the log, and the new hard state. The append is atomic in a crash,
      * except that the replaced tail may already be truncated.
      *
-     * @param force whether to fsync before returning
+     * @param fsync whether to fsync before returning
      * @throws IOException if the write fails; the state on disk is then unknown, and the member must stop
      */
-    public void append(List<Entry> entries, @Nullable HardState state, boolean force) throws IOException {
+    public void append(List<Entry> entries, @Nullable HardState state, boolean fsync) throws IOException {
         if (failed) {
             throw new IOException("an earlier WAL write failed");
         }
@@ -202,8 +202,8 @@ public final class WriteAheadLog implements LogReader, Closeable {
         long beginNanos = System.nanoTime();
         write(entries, state);
         writeDurations.observeNanos(System.nanoTime() - beginNanos);
-        if (force) {
-            segments.force(segments.last());
+        if (fsync) {
+            segments.fsync(segments.last());
         }
         failed = false;
     }
@@ -226,16 +226,16 @@ public final class WriteAheadLog implements LogReader, Closeable {
     public Fsync beginFsync() {
         failed = true;
         Segment segment = segments.last();
-        return () -> segments.sync(segment);
+        return () -> segments.fsyncFile(segment);
     }
 
     public void endFsync() {
-        segments.last().synced();
+        segments.last().markFsynced();
         failed = false;
     }
 
     private void write(List<Entry> entries, @Nullable HardState state) throws IOException {
-        if (!entries.isEmpty() && !image.canTake(entries.get(0).index())) {
+        if (!entries.isEmpty() && !image.canAppend(entries.get(0).index())) {
             throw new IllegalArgumentException("entry " + entries.get(0) + " after " + image.end());
         }
         // Every frame has the hard state, so that a repair can recover it from any frame after the corruption.
@@ -269,16 +269,16 @@ public final class WriteAheadLog implements LogReader, Closeable {
      */
     private boolean mustRoll(List<Entry> entries, long frameBytes) {
         Segment segment = segments.last();
-        return !segments.lastTakes(frameBytes)
+        return !segments.fitsInLastSegment(frameBytes)
                 || (!entries.isEmpty()
                         && entries.get(0).index() <= segment.header().start().index());
     }
 
     private void roll(List<Entry> entries) throws IOException {
         Segment full = segments.last();
-        segments.force(full);
+        segments.fsync(full);
         if (!entries.isEmpty()) {
-            image.cutAfter(entries.get(0).index() - 1);
+            image.truncateAfter(entries.get(0).index() - 1);
         }
         segments.add(header(full.sequence() + 1, image.end(), full.checksum(), false));
     }
@@ -312,7 +312,7 @@ public final class WriteAheadLog implements LogReader, Closeable {
             }
             writeFrame(fresh.segment(), entries.subList(from, written), state, header.start());
         } while (written < entries.size());
-        segments.force(fresh.segment());
+        segments.fsync(fresh.segment());
         segments.replaceAll(fresh);
     }
 
@@ -362,8 +362,8 @@ public final class WriteAheadLog implements LogReader, Closeable {
      * Evicts the entries up to {@code index} from the cache; any later read of them goes to disk. Otherwise they would
      * stay until newer entries need the room, long enough to be promoted to the old generation.
      */
-    public void forget(long index) {
-        image.forget(index);
+    public void evictUpTo(long index) {
+        image.evictUpTo(index);
     }
 
     // ---- reading ----
@@ -444,7 +444,7 @@ public final class WriteAheadLog implements LogReader, Closeable {
         segments.stopAllocating();
         try (lock) {
             if (!segments.isEmpty() && !failed) {
-                segments.force(segments.last());
+                segments.fsync(segments.last());
             }
             segments.close();
         }

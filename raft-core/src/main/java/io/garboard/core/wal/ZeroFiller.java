@@ -11,7 +11,7 @@ import java.nio.ByteBuffer;
  */
 final class ZeroFiller {
 
-    static final int SLICE_BYTES = 1 << 20;
+    static final int CHUNK_BYTES = 1 << 20;
 
     private static final int PAGE_BYTES = 4096;
 
@@ -20,14 +20,14 @@ final class ZeroFiller {
     private ZeroFiller() {}
 
     static void write(DiskFile file, long from, long to) throws IOException {
-        for (long at = from; at < to; at += SLICE_BYTES) {
-            writeSlice(file, at, to);
+        for (long at = from; at < to; at += CHUNK_BYTES) {
+            writeChunk(file, at, to);
         }
     }
 
-    /** Writes up to {@link #SLICE_BYTES} zeros at offset {@code at}, but not beyond {@code to}. */
-    static void writeSlice(DiskFile file, long at, long to) throws IOException {
-        long end = Math.min(at + SLICE_BYTES, to);
+    /** Writes up to {@link #CHUNK_BYTES} zeros at offset {@code at}, but not beyond {@code to}. */
+    static void writeChunk(DiskFile file, long at, long to) throws IOException {
+        long end = Math.min(at + CHUNK_BYTES, to);
         ByteBuffer page = PAGE.duplicate();
         for (long next = at; next < end; ) {
             // Stop at the page boundary, so that the following writes are whole pages.

@@ -30,7 +30,7 @@ final class CatchUp {
      * A lag of at most this many revisions is read on the watch loop. Otherwise steady writes could keep a watcher
      * behind forever.
      */
-    private static final int LAST_REVISIONS = 16;
+    private static final int INLINE_REVISIONS_MAX = 16;
 
     private final WatcherGroup watchers;
     private final EventDispatcher dispatcher;
@@ -117,9 +117,9 @@ final class CatchUp {
             return;
         }
         // While the response queues are at their shared memory limit, little of a large batch would fit.
-        boolean crowded = counters.isCrowded(config);
-        Fetch next = new Fetch(first, crowded ? SMALL_BATCH_BYTES : config.historyBytesMax());
-        if (dispatcher.revision() - from < LAST_REVISIONS) {
+        boolean backlogFull = counters.isBacklogFull(config);
+        Fetch next = new Fetch(first, backlogFull ? SMALL_BATCH_BYTES : config.historyBytesMax());
+        if (dispatcher.revision() - from < INLINE_REVISIONS_MAX) {
             next.read();
             next.done = true;
         } else {

@@ -158,7 +158,7 @@ final class HubStream implements WatchStream {
          * A watcher's responses are merged once the queue holds its capacity divided by this number: by default 128
          * responses, as in etcd.
          */
-        private static final int MERGE_FROM_PART = 128;
+        private static final int MERGE_THRESHOLD_DIVISOR = 128;
 
         private static final int MERGED_BYTES_MAX = 64 << 10;
 
@@ -186,8 +186,8 @@ final class HubStream implements WatchStream {
         }
 
         /** Queues a create or cancel response even if the queue is full. */
-        void put(WatchResponse answer) {
-            put(new SharedResponse(answer), answer.getWatchId());
+        void put(WatchResponse response) {
+            put(new SharedResponse(response), response.getWatchId());
         }
 
         private boolean add(SharedResponse response, long watchId, boolean evenIfFull) {
@@ -214,7 +214,7 @@ final class HubStream implements WatchStream {
             int cost = OVERHEAD_BYTES + (response == last ? 0 : response.sizeBytes());
             last = response;
             QueuedResponse target =
-                    mayMerge && size >= config.responsesMax() / MERGE_FROM_PART ? mergeable.get(watchId) : null;
+                    mayMerge && size >= config.responsesMax() / MERGE_THRESHOLD_DIVISOR ? mergeable.get(watchId) : null;
             if (target == null
                     || target.sizeBytes() + response.sizeBytes()
                             > Math.min(MERGED_BYTES_MAX, config.fragmentBytes() / 2)) {
@@ -230,7 +230,7 @@ final class HubStream implements WatchStream {
             target.add(response, cost);
             size++;
             bytes += cost;
-            counters.pendingBytes.addAndGet(OVERHEAD_BYTES + (response.hold() ? response.sizeBytes() : 0));
+            counters.pendingBytes.addAndGet(OVERHEAD_BYTES + (response.retain() ? response.sizeBytes() : 0));
             counters.pendingEvents.add(response.count());
         }
 
@@ -242,7 +242,7 @@ final class HubStream implements WatchStream {
         private boolean checkFull() {
             boolean full = size >= config.responsesMax()
                     || bytes >= config.responseBytesMax()
-                    || (!queue.isEmpty() && counters.isCrowded(config));
+                    || (!queue.isEmpty() && counters.isBacklogFull(config));
             refused |= full;
             return full;
         }

@@ -112,7 +112,7 @@ final class SharedResponse {
     }
 
     /** Increments the reference count, and returns whether this is the only reference. */
-    boolean hold() {
+    boolean retain() {
         return holders.getAndIncrement() == 0;
     }
 

@@ -57,7 +57,7 @@ public final class WatchCounters {
     /**
      * Returns whether the response queues together are at their limit, or exceed both 1 MiB and the free heap budget.
      */
-    boolean isCrowded(WatchConfig config) {
+    boolean isBacklogFull(WatchConfig config) {
         long bytes = pendingBytes();
         return bytes >= config.allResponseBytesMax() || (bytes > SMALL_BACKLOG_BYTES && bytes > heap.freeBytes());
     }

@@ -51,7 +51,7 @@ public final class WatchHub implements WatchService {
 
     // ---- confined to the watch loop ----
 
-    private Arrived arrived = Arrived.NOTHING;
+    private PublishedChanges undispatched = PublishedChanges.NOTHING;
 
     private final WatcherGroup watchers;
     private final EventDispatcher dispatcher;
@@ -236,16 +236,16 @@ public final class WatchHub implements WatchService {
 
     private void dispatchPublished() throws StorageException {
         long before = dispatcher.revision();
-        if (arrived.changes.isEmpty()) {
-            arrived = published.take();
+        if (undispatched.changes.isEmpty()) {
+            undispatched = published.take();
         }
         rights.check();
-        for (int i = 0; i < TURN_MAX && !arrived.changes.isEmpty(); i++) {
-            dispatcher.dispatch(arrived.changes.remove());
+        for (int i = 0; i < TURN_MAX && !undispatched.changes.isEmpty(); i++) {
+            dispatcher.dispatch(undispatched.changes.remove());
         }
-        if (arrived.changes.isEmpty() && arrived.skippedFrom != 0) {
-            dispatcher.skip(arrived.skippedFrom, arrived.skippedTo, streams.all());
-            arrived = Arrived.NOTHING;
+        if (undispatched.changes.isEmpty() && undispatched.skippedFrom != 0) {
+            dispatcher.skip(undispatched.skippedFrom, undispatched.skippedTo, streams.all());
+            undispatched = PublishedChanges.NOTHING;
         }
         if (dispatcher.revision() > before) {
             streams.eventsDispatched();
@@ -256,7 +256,7 @@ public final class WatchHub implements WatchService {
         if (halted) {
             return Long.MAX_VALUE;
         }
-        if (!arrived.changes.isEmpty() || !published.isEmpty() || streams.isAnyScheduled()) {
+        if (!undispatched.changes.isEmpty() || !published.isEmpty() || streams.isAnyScheduled()) {
             return 0;
         }
         return Math.min(catchUp.nanosToNext(), progress.nanosToNext());
@@ -269,8 +269,8 @@ public final class WatchHub implements WatchService {
      * @param skippedFrom the first revision that was skipped, above all in {@code changes}; 0 if none was
      * @param skippedTo the last revision that was skipped
      */
-    private record Arrived(Queue<RevisionEvents> changes, long skippedFrom, long skippedTo) {
-        static final Arrived NOTHING = new Arrived(new ArrayDeque<>(0), 0, 0);
+    private record PublishedChanges(Queue<RevisionEvents> changes, long skippedFrom, long skippedTo) {
+        static final PublishedChanges NOTHING = new PublishedChanges(new ArrayDeque<>(0), 0, 0);
     }
 
     /**
@@ -321,11 +321,11 @@ public final class WatchHub implements WatchService {
             }
         }
 
-        synchronized Arrived take() {
+        synchronized PublishedChanges take() {
             if (isEmpty()) {
-                return Arrived.NOTHING;
+                return PublishedChanges.NOTHING;
             }
-            Arrived taken = new Arrived(changes, skippedFrom, skippedTo);
+            PublishedChanges taken = new PublishedChanges(changes, skippedFrom, skippedTo);
             changes = new ArrayDeque<>();
             events = 0;
             bytes = 0;

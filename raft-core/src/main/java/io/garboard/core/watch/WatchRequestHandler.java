@@ -201,10 +201,10 @@ final class WatchRequestHandler {
         }
 
         /** Removes the request that {@link #peek} returned, unless the queue was cleared meanwhile. */
-        synchronized void remove(Request shown) {
-            if (shown.equals(queue.peek())) {
+        synchronized void remove(Request peeked) {
+            if (peeked.equals(queue.peek())) {
                 queue.remove();
-                bytes -= costBytes(shown);
+                bytes -= costBytes(peeked);
             }
         }
 

@@ -55,7 +55,7 @@ final class Watcher {
     /** Whether to send the next periodic progress notification: false if events were sent in this period. */
     boolean progressDue = true;
     /** The index of this watcher in {@link RangeWatchers#synced}, while it is synced. */
-    int place = -1;
+    int syncedIndex = -1;
 
     Watcher(HubStream stream, long id, RangeWatchers range, WatchCreateRequest request) {
         this.stream = stream;

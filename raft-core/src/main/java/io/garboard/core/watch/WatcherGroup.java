@@ -50,7 +50,7 @@ final class WatcherGroup {
         }
 
         private void addSynced(Watcher watcher) {
-            watcher.place = synced.size();
+            watcher.syncedIndex = synced.size();
             synced.add(watcher);
         }
 
@@ -58,8 +58,8 @@ final class WatcherGroup {
         private void removeSynced(Watcher watcher) {
             int end = synced.size() - 1;
             Watcher last = synced.get(end);
-            synced.set(watcher.place, last);
-            last.place = watcher.place;
+            synced.set(watcher.syncedIndex, last);
+            last.syncedIndex = watcher.syncedIndex;
             synced.remove(end);
         }
     }
@@ -89,7 +89,7 @@ final class WatcherGroup {
         watchers.size++;
         size++;
         heapBytes += heapBytes(range);
-        move(watcher, synced ? State.SYNCED : State.UNSYNCED);
+        setState(watcher, synced ? State.SYNCED : State.UNSYNCED);
         return watcher;
     }
 
@@ -110,7 +110,7 @@ final class WatcherGroup {
         if (watcher.state == State.CANCELED) {
             return;
         }
-        move(watcher, State.CANCELED);
+        setState(watcher, State.CANCELED);
         counters.watchers.decrement();
         size--;
         heapBytes -= heapBytes(watcher.range.range);
@@ -126,25 +126,25 @@ final class WatcherGroup {
 
     /** Marks a watcher that has caught up as synced. */
     void sync(Watcher watcher) {
-        move(watcher, State.SYNCED);
+        setState(watcher, State.SYNCED);
     }
 
     /** Makes the watcher read history from revision {@code next}, queued behind the other unsynced watchers. */
     void unsync(Watcher watcher, long next) {
         watcher.next = next;
-        move(watcher, State.UNSYNCED);
+        setState(watcher, State.UNSYNCED);
     }
 
     /** Pauses a watcher whose response queue is full. It later resumes from history at revision {@code next}. */
     void block(Watcher watcher, long next) {
         watcher.next = next;
-        move(watcher, State.VICTIM);
+        setState(watcher, State.VICTIM);
     }
 
     /** Resumes the paused watchers of a stream whose response queue has room again. */
     void unblock(HubStream stream) {
         for (Watcher watcher : List.copyOf(stream.victims)) {
-            move(watcher, State.UNSYNCED);
+            setState(watcher, State.UNSYNCED);
         }
     }
 
@@ -164,7 +164,7 @@ final class WatcherGroup {
         ranges.forEachContaining(key, consumer);
     }
 
-    private void move(Watcher watcher, State state) {
+    private void setState(Watcher watcher, State state) {
         switch (watcher.state) {
             case SYNCED -> watcher.range.removeSynced(watcher);
             case UNSYNCED -> unsynced.remove(watcher);

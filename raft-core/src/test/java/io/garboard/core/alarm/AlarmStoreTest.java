@@ -46,7 +46,7 @@ class AlarmStoreTest {
     }
 
     @Test
-    void no_type_is_nothing_to_raise() {
+    void alarmOfTypeNoneIsNotRaised() {
         assertThat(alarms.apply(request(AlarmAction.ACTIVATE, 7, AlarmType.NONE), rows))
                 .isEmpty();
         assertThat(alarms.get(AlarmType.NONE)).isEmpty();
@@ -66,7 +66,7 @@ class AlarmStoreTest {
     }
 
     @Test
-    void answers_are_sorted_and_chosen_by_type() {
+    void alarmsAreSortedAndFilteredByType() {
         alarms.apply(request(AlarmAction.ACTIVATE, -1, AlarmType.NOSPACE), rows);
         alarms.apply(request(AlarmAction.ACTIVATE, 3, AlarmType.CORRUPT), rows);
         alarms.apply(request(AlarmAction.ACTIVATE, 9, AlarmType.NOSPACE), rows);

@@ -57,7 +57,7 @@ final class FakeSnapshotNetwork implements PeerNetwork {
             target.complete();
             callback.delivered();
         } catch (IOException e) {
-            target.broken(String.valueOf(e.getMessage()));
+            target.abort(String.valueOf(e.getMessage()));
             callback.failed(String.valueOf(e.getMessage()));
         }
     }
@@ -69,7 +69,7 @@ final class FakeSnapshotNetwork implements PeerNetwork {
     public void start(PeerHandler handler) {}
 
     @Override
-    public void members(List<PeerAddress> others) {}
+    public void setPeers(List<PeerAddress> others) {}
 
     @Override
     public void call(long memberId, PeerRequest request, long timeoutMillis, PeerCallback callback) {}

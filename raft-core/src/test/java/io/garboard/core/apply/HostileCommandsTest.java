@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import io.garboard.core.command.Command;
-import io.garboard.core.datadir.MemoryEngines;
+import io.garboard.core.datadir.MemoryBackends;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.node.CommittedEntries;
 import io.garboard.core.node.Proposal;
@@ -36,7 +36,7 @@ class HostileCommandsTest {
     private int answered;
 
     @Test
-    void theyAreAppliedAlikeWhereverTheyAreApplied() throws Exception {
+    void hostileCommandsApplyDeterministically() throws Exception {
         String chosen = System.getProperty("seed");
         long first = chosen == null ? 1 : Long.parseLong(chosen);
         long last = chosen == null ? Integer.getInteger("seeds", Boolean.getBoolean("thorough") ? 20 : 2) : first;
@@ -81,7 +81,7 @@ class HostileCommandsTest {
     private static StateFixture open(long memberId) throws Exception {
         return new StateFixture(
                 memberId,
-                new MemoryEngines(),
+                new MemoryBackends(),
                 new FaultDisk(),
                 new FakeSnapshotNetwork(new SplittableRandom(1), () -> {
                     throw new AssertionError("no snapshot is sent");

@@ -3,7 +3,7 @@ package io.garboard.core.apply;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.garboard.core.command.Command;
-import io.garboard.core.datadir.MemoryEngines;
+import io.garboard.core.datadir.MemoryBackends;
 import io.garboard.core.raft.Message;
 import io.garboard.core.snapshot.DyingDisk;
 import io.garboard.core.storage.BufferLimits;
@@ -49,9 +49,9 @@ class InstallCrashTest {
     private Outcome run(int changes, boolean machine) throws Exception {
         SplittableRandom random = new SplittableRandom(changes * 2L + (machine ? 1 : 0));
         FakeSnapshotNetwork network = new FakeSnapshotNetwork(random, () -> receiver[0].incoming);
-        StateFixture leader = new StateFixture(1, new MemoryEngines(), new FaultDisk(), network, SMALL);
+        StateFixture leader = new StateFixture(1, new MemoryBackends(), new FaultDisk(), network, SMALL);
         fill(leader, random);
-        MemoryEngines site = new MemoryEngines();
+        MemoryBackends site = new MemoryBackends();
         FaultDisk disk = new FaultDisk();
         StateFixture follower = new StateFixture(2, site, new DyingDisk(disk, site), network, SMALL);
         receiver[0] = follower;
@@ -133,7 +133,7 @@ class InstallCrashTest {
             // What dies after this changes nothing any more.
             follower.site.change();
             return true;
-        } catch (IllegalStateException | MemoryEngines.DiedException e) {
+        } catch (IllegalStateException | MemoryBackends.DiedException e) {
             return false;
         }
     }

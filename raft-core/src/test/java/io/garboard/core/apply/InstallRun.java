@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.garboard.core.cluster.ClusterMember;
 import io.garboard.core.command.Command;
-import io.garboard.core.datadir.MemoryEngines;
-import io.garboard.core.mvcc.AnswerBudget;
+import io.garboard.core.datadir.MemoryBackends;
+import io.garboard.core.mvcc.ResponseBudget;
 import io.garboard.core.mvcc.RevisionEvents;
 import io.garboard.core.raft.Message;
 import io.garboard.core.storage.BufferLimits;
@@ -54,8 +54,8 @@ final class InstallRun {
         commands = new RandomCommands(random.split());
         StateFixture[] receiver = new StateFixture[1];
         network = new FakeSnapshotNetwork(random.split(), () -> receiver[0].incoming);
-        leader = new StateFixture(LEADER, new MemoryEngines(), new FaultDisk(), network, SMALL);
-        follower = new StateFixture(FOLLOWER, new MemoryEngines(), new FaultDisk(), network, SMALL);
+        leader = new StateFixture(LEADER, new MemoryBackends(), new FaultDisk(), network, SMALL);
+        follower = new StateFixture(FOLLOWER, new MemoryBackends(), new FaultDisk(), network, SMALL);
         receiver[0] = follower;
         follower.encryption.listen(state -> revisionAtEncryption = follower.store.currentRevision());
     }
@@ -207,7 +207,7 @@ final class InstallRun {
                 request,
                 revision -> ResponseHeader.getDefaultInstance(),
                 null,
-                AnswerBudget.ofReader(new AnswerBudget.Pool(1 << 30)));
+                ResponseBudget.ofReader(new ResponseBudget.Pool(1 << 30)));
         return result.error() != null
                 ? result.error().text()
                 : Arrays.toString(result.value().toByteArray());

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import io.garboard.core.command.Command;
-import io.garboard.core.datadir.MemoryEngines;
+import io.garboard.core.datadir.MemoryBackends;
 import io.garboard.core.node.CommittedEntries;
 import io.garboard.core.node.Proposal;
 import io.garboard.core.node.StateMachine.CommittedEntry;
@@ -23,11 +23,11 @@ class ReplicatedStateTest {
 
     /** However many entries come at a time: what they write waits in memory, and for some of them there is no room yet. */
     @Test
-    void rowsGoToTheEngineBetweenEntries() throws Exception {
-        MemoryEngines engines = new MemoryEngines();
+    void rowsGoToTheBackendBetweenEntries() throws Exception {
+        MemoryBackends backends = new MemoryBackends();
         StateFixture member = new StateFixture(
                 1,
-                engines,
+                backends,
                 new FaultDisk(),
                 new FakeSnapshotNetwork(new SplittableRandom(1), () -> {
                     throw new AssertionError("no snapshot is sent");
@@ -49,7 +49,7 @@ class ReplicatedStateTest {
         }
         member.threads.runAll();
         assertThat(refused).isEqualTo(3);
-        assertThat(engines.of(member.dir).commits()).isEqualTo(10);
+        assertThat(backends.of(member.dir).commits()).isEqualTo(10);
         assertThat(member.storage.committed().index()).isEqualTo(10);
         assertThat(member.store.currentRevision()).isEqualTo(601);
     }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.garboard.core.command.Command;
-import io.garboard.core.datadir.MemoryEngines;
+import io.garboard.core.datadir.MemoryBackends;
 import io.garboard.core.peer.PeerNetwork;
 import io.garboard.core.row.Revision;
 import io.garboard.core.storage.BufferLimits;
@@ -22,7 +22,7 @@ class ScheduledCompactionsTest {
     private static final long INTERVAL_NANOS = ApplyConfig.DEFAULT.compactionIntervalNanos();
 
     private static StateFixture compacting(BufferLimits limits) throws Exception {
-        StateFixture member = new StateFixture(1, new MemoryEngines(), new FaultDisk(), PeerNetwork.NONE, limits);
+        StateFixture member = new StateFixture(1, new MemoryBackends(), new FaultDisk(), PeerNetwork.NONE, limits);
         List<Command> commands = new ArrayList<>();
         for (int i = 0; i < REVISIONS; i++) {
             commands.add(Command.newBuilder()
@@ -37,7 +37,7 @@ class ScheduledCompactionsTest {
     }
 
     @Test
-    void aBusyEngineLeavesItsRoomToWrites() throws Exception {
+    void aBusyBackendLeavesItsRoomToWrites() throws Exception {
         StateFixture member = compacting(new BufferLimits(1_000, 1 << 20, 2));
         member.threads.runAll();
         // Nothing is committed while the WAL is behind.
@@ -59,7 +59,7 @@ class ScheduledCompactionsTest {
     }
 
     @Test
-    void anIdleEngineGetsEachStepAtOnce() throws Exception {
+    void anIdleBackendGetsEachStepAtOnce() throws Exception {
         StateFixture member = compacting(BufferLimits.DEFAULT);
         long mostBytes = 0;
         while (member.store.isCompacting()) {

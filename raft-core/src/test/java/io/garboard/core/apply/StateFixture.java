@@ -9,7 +9,7 @@ import io.garboard.core.auth.SimpleTokens;
 import io.garboard.core.cluster.ClusterMember;
 import io.garboard.core.command.Command;
 import io.garboard.core.datadir.DataDir;
-import io.garboard.core.datadir.MemoryEngines;
+import io.garboard.core.datadir.MemoryBackends;
 import io.garboard.core.datadir.TestStorage;
 import io.garboard.core.encryption.EncryptionStore;
 import io.garboard.core.lease.Lessor;
@@ -20,22 +20,22 @@ import io.garboard.core.membership.ClusterMembership;
 import io.garboard.core.membership.CommandFormat;
 import io.garboard.core.metrics.DurationObserver;
 import io.garboard.core.metrics.OperationObserver;
-import io.garboard.core.mvcc.AnswerBudget;
 import io.garboard.core.mvcc.KvHash;
 import io.garboard.core.mvcc.MvccStore;
+import io.garboard.core.mvcc.ResponseBudget;
 import io.garboard.core.mvcc.RevisionEvents;
 import io.garboard.core.peer.PeerNetwork;
 import io.garboard.core.quota.QuotaStore;
 import io.garboard.core.raft.Message;
-import io.garboard.core.snapshot.EngineInstaller;
+import io.garboard.core.snapshot.BackendInstaller;
 import io.garboard.core.snapshot.IncomingSnapshots;
 import io.garboard.core.snapshot.OutgoingSnapshots;
 import io.garboard.core.snapshot.SnapshotIdentity;
 import io.garboard.core.storage.AppliedPosition;
+import io.garboard.core.storage.BackendCommitLoop;
+import io.garboard.core.storage.BackendView;
 import io.garboard.core.storage.BufferLimits;
 import io.garboard.core.storage.BufferedStorage;
-import io.garboard.core.storage.EngineCommitLoop;
-import io.garboard.core.storage.EngineView;
 import io.garboard.core.storage.RowReader;
 import io.garboard.core.storage.StorageFaultListener.Decision;
 import io.garboard.core.storage.Tables;
@@ -66,7 +66,7 @@ final class StateFixture {
     static final Path DIRECTORY = Path.of("/disk/member/snap");
 
     final long memberId;
-    final MemoryEngines site;
+    final MemoryBackends site;
     final Disk disk;
     final DataDir dir;
     final SteppedThreads threads = new SteppedThreads();
@@ -78,7 +78,7 @@ final class StateFixture {
     final ClusterMembership members;
     final MvccStore store;
     final WatchHub hub;
-    final AnswerBudget.Pool answers;
+    final ResponseBudget.Pool answers;
     final ReplicatedState state;
     final IncomingSnapshots incoming;
     final OutgoingSnapshots outgoing;
@@ -89,31 +89,31 @@ final class StateFixture {
     long logFirstIndex;
     private final CommandExecutor executor;
 
-    StateFixture(long memberId, MemoryEngines site, Disk disk, PeerNetwork network, BufferLimits limits)
+    StateFixture(long memberId, MemoryBackends site, Disk disk, PeerNetwork network, BufferLimits limits)
             throws IOException, StorageException {
         this(memberId, site, disk, network, limits, 64 << 20);
     }
 
     StateFixture(
-            long memberId, MemoryEngines site, Disk disk, PeerNetwork network, BufferLimits limits, long answerBytes)
+            long memberId, MemoryBackends site, Disk disk, PeerNetwork network, BufferLimits limits, long answerBytes)
             throws IOException, StorageException {
         this.memberId = memberId;
         this.site = site;
         this.disk = disk;
         dir = DataDir.of(disk, Path.of("/disk"), null);
         MemberStorage opened = TestStorage.open(dir, site.on(disk));
-        EngineInstaller installer = opened.installer();
+        BackendInstaller installer = opened.installer();
         recovered = installer.unfinished();
         Headers headers = new Headers(CLUSTER_ID, memberId);
         storage = new BufferedStorage(
-                opened.engine(),
+                opened.backend(),
                 limits,
-                new EngineCommitLoop(
+                new BackendCommitLoop(
                         threads, threads::nanoTime, DurationObserver.NONE, (failure, attempts) -> Decision.STOP));
         lessor = new Lessor(LessorConfig.of(1000), threads::nanoTime, () -> 1);
         auth = new AuthStore(new SimpleTokens(Long.MAX_VALUE, threads::nanoTime));
         members = new ClusterMembership(storage, CommandFormat.FIRST);
-        try (EngineView view = storage.openEngineView()) {
+        try (BackendView view = storage.openBackendView()) {
             lessor.load(view.view());
             alarms.load(view.view());
             members.load(view.view());
@@ -169,12 +169,12 @@ final class StateFixture {
                 });
         outgoing.clean();
         QuotaStore quotas = new QuotaStore(alarms, store);
-        try (EngineView view = storage.openEngineView()) {
+        try (BackendView view = storage.openBackendView()) {
             quotas.load(view.view());
         }
         ReplicatedState.Parts parts =
                 new ReplicatedState.Parts(storage, store, lessor, alarms, quotas, members, encryption, auth);
-        answers = new AnswerBudget.Pool(answerBytes);
+        answers = new ResponseBudget.Pool(answerBytes);
         state = new ReplicatedState(
                 parts,
                 headers,
@@ -192,7 +192,7 @@ final class StateFixture {
     List<RevisionEvents> apply(long index, long term, List<Command> commands) throws StorageException {
         store.beginBatch();
         for (Command command : commands) {
-            executor.execute(command, term, AnswerBudget.ofNobody());
+            executor.execute(command, term, ResponseBudget.ofUnusedResponse());
         }
         storage.applied(index, term);
         List<RevisionEvents> changes = store.endBatch();

@@ -47,7 +47,7 @@ public final class PlainPasswords implements PasswordHasher {
                                 .setUser(root)
                                 .setRole(root)),
                 AuthChange.newBuilder().setEnable(AuthEnableRequest.getDefaultInstance()))) {
-            EtcdError error = store.apply(change.build(), AuthInfo.NOBODY, rows);
+            EtcdError error = store.apply(change.build(), AuthInfo.ANONYMOUS, rows);
             if (error != null) {
                 throw new IllegalStateException(error.text());
             }

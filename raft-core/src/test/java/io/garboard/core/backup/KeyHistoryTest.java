@@ -64,7 +64,7 @@ class KeyHistoryTest {
 
     private SavedState fileWith(String bucket, byte[] key, byte[] value) throws IOException {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        PagePieces pieces = new PagePieces(1 << 16, piece -> bytes.write(SavedState.bytes(piece)));
+        PageChunker pieces = new PageChunker(1 << 16, piece -> bytes.write(SavedState.bytes(piece)));
         long pages = fill(BoltWriter.measure(), bucket, key, value);
         fill(BoltWriter.write(pieces, pages), bucket, key, value);
         pieces.finish();

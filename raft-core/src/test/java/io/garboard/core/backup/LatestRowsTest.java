@@ -16,7 +16,7 @@ class LatestRowsTest {
 
     /** More keys than the table begins with room for. */
     @Test
-    void itKnowsTheLatestRowOfEachKey(@TempDir Path directory) throws IOException {
+    void tracksTheLatestRowOfEachKey(@TempDir Path directory) throws IOException {
         LatestRows rows = new LatestRows(directory);
         SplittableRandom random = new SplittableRandom(1);
         Map<String, byte[]> latest = new HashMap<>();

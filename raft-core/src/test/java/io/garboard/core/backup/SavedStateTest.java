@@ -11,11 +11,11 @@ import io.garboard.core.membership.ClusterMembership;
 import io.garboard.core.metrics.DurationObserver;
 import io.garboard.core.row.Revision;
 import io.garboard.core.service.SnapshotStream;
+import io.garboard.core.storage.BackendCommitLoop;
+import io.garboard.core.storage.BackendLoader;
 import io.garboard.core.storage.BatchRows;
 import io.garboard.core.storage.BufferLimits;
 import io.garboard.core.storage.BufferedStorage;
-import io.garboard.core.storage.EngineCommitLoop;
-import io.garboard.core.storage.EngineLoader;
 import io.garboard.core.storage.InMemoryStorage;
 import io.garboard.core.storage.RowWriter;
 import io.garboard.core.storage.StorageFaultListener.Decision;
@@ -68,13 +68,13 @@ class SavedStateTest {
     private Path directory;
 
     private final SteppedThreads threads = new SteppedThreads();
-    private final InMemoryStorage engine = new InMemoryStorage();
+    private final InMemoryStorage backend = new InMemoryStorage();
     private final SplittableRandom random = new SplittableRandom(Long.getLong("seed", 1));
     private int calls;
 
     @BeforeEach
     void fill() throws IOException, StorageException {
-        EngineLoader loader = new EngineLoader(engine, Runnable::run);
+        BackendLoader loader = new BackendLoader(backend, Runnable::run);
         for (long revision = 2; revision < REVISIONS + 2; revision++) {
             byte[] key = ("key/" + revision % 100).getBytes(US_ASCII);
             int size = random.nextInt(20) == 0 ? random.nextInt(50_000) : random.nextInt(2_000);
@@ -100,9 +100,9 @@ class SavedStateTest {
 
     private BufferedStorage storage() throws StorageException {
         return new BufferedStorage(
-                engine,
+                backend,
                 BufferLimits.DEFAULT,
-                new EngineCommitLoop(threads, () -> 0L, DurationObserver.NONE, (failure, attempts) -> Decision.STOP));
+                new BackendCommitLoop(threads, () -> 0L, DurationObserver.NONE, (failure, attempts) -> Decision.STOP));
     }
 
     private ClientSnapshots snapshots(BufferedStorage storage) {
@@ -152,13 +152,13 @@ class SavedStateTest {
 
     /** What the log may hold is another matter for another log: a release that knows less can restore the state. */
     @Test
-    void theLanguageOfTheLogIsNotSaved() throws Exception {
+    void commandFormatAndClusterVersionAreNotRestored() throws Exception {
         WriteBatch batch = new WriteBatch();
         RowWriter rows = new BatchRows(batch);
         ClusterMembership members = new ClusterMembership(rows, 2);
         members.agree("3.6.0", 2);
         members.downgrade("3.6.0");
-        engine.commit(batch);
+        backend.commit(batch);
         InMemoryStorage restored = new InMemoryStorage();
         try (SavedState state = SavedState.open(save(), false)) {
             state.fill(restored, 0, left -> {});
@@ -173,7 +173,7 @@ class SavedStateTest {
     }
 
     @Test
-    void whatIsSavedIsRestored() throws Exception {
+    void snapshotRestoresAllRows() throws Exception {
         Path file = save();
         InMemoryStorage restored = new InMemoryStorage();
         try (SavedState state = SavedState.open(file, false)) {
@@ -181,7 +181,7 @@ class SavedStateTest {
             assertThat(state.check().sizeBytes()).isEqualTo(Files.size(file) - 32);
             state.fill(restored, 0, rows -> {});
         }
-        assertThat(rows(restored)).isEqualTo(rows(engine));
+        assertThat(rows(restored)).isEqualTo(rows(backend));
     }
 
     /** A day of changes every ten seconds has 8,640 files. */
@@ -199,7 +199,7 @@ class SavedStateTest {
         InMemoryStorage restored = new InMemoryStorage();
         assertThat(new Restore(parts, Long.MAX_VALUE).into(restored, 0, left -> {}))
                 .isEqualTo(REVISIONS + 1);
-        assertThat(rows(restored)).isEqualTo(rows(engine));
+        assertThat(rows(restored)).isEqualTo(rows(backend));
         assertThat(openFiles()).isZero();
     }
 
@@ -235,7 +235,7 @@ class SavedStateTest {
                     AlarmMember.newBuilder().setAlarm(type).build().toByteArray(),
                     new byte[0]);
         }
-        engine.commit(batch);
+        backend.commit(batch);
         Path file = save();
         InMemoryStorage restored = new InMemoryStorage();
         Restore restore = new Restore(List.of(() -> SavedState.open(file, false)), Long.MAX_VALUE);
@@ -266,7 +266,7 @@ class SavedStateTest {
 
     /** Of a state that has changed, and of one whose hash nobody looks at. */
     @Test
-    void damageIsToldInASentence() throws Exception {
+    void corruptSnapshotErrorNamesTheFile() throws Exception {
         Path file = save();
         byte[] whole = Files.readAllBytes(file);
         int found = 0;
@@ -299,7 +299,7 @@ class SavedStateTest {
     }
 
     @Test
-    void whoGoesAwayLeavesNothingOpen() throws Exception {
+    void abandonedSnapshotStreamsAreReleased() throws Exception {
         ClientSnapshots snapshots = snapshots();
         for (int i = 0; i < 20; i++) {
             SnapshotStream stream = snapshots.open(() -> 0, 0, () -> {});
@@ -331,7 +331,7 @@ class SavedStateTest {
     }
 
     @Test
-    void onlySoManyAtATime() throws Exception {
+    void concurrentSnapshotStreamsAreBounded() throws Exception {
         ClientSnapshots snapshots = snapshots();
         SnapshotStream first = snapshots.open(() -> 0, 0, () -> {});
         for (int i = 0; i < 3; i++) {
@@ -366,7 +366,7 @@ class SavedStateTest {
         try (SavedState state = SavedState.open(file, false, temp)) {
             state.fill(restored, 0, left -> {});
         }
-        assertThat(rows(restored)).isEqualTo(rows(engine));
+        assertThat(rows(restored)).isEqualTo(rows(backend));
 
         Files.write(file, Arrays.copyOf(Files.readAllBytes(file), (int) Files.size(file) - 30));
         assertThatThrownBy(() -> SavedState.open(file, true, temp)).hasMessageContaining("archive: copy it again");
@@ -374,7 +374,7 @@ class SavedStateTest {
     }
 
     @Test
-    void whatIsNoSnapshotIsNamed() throws Exception {
+    void nonSnapshotFileIsRefusedWithTheReason() throws Exception {
         byte[] kine = ByteString.copyFromUtf8("SQLite format 3\0").toByteArray();
         assertRefused(Files.write(directory.resolve("state.db"), kine), "--cluster-init");
         assertRefused(pack("gz", kine), "--cluster-init");
@@ -397,12 +397,12 @@ class SavedStateTest {
     void aFailedFirstReadClosesTheView() throws Exception {
         WriteBatch batch = new WriteBatch();
         batch.put(Tables.META, "scheduledCompactRev".getBytes(US_ASCII), new byte[1]);
-        engine.commit(batch);
+        backend.commit(batch);
         SnapshotStream stream = snapshots().open(() -> 0, 0, () -> {});
         threads.runAll();
 
         assertThat(stream.failure()).isEqualTo(EtcdError.STOPPED);
-        assertThat(engine.openViews()).isZero();
+        assertThat(backend.openViews()).isZero();
     }
 
     @Test
@@ -421,7 +421,7 @@ class SavedStateTest {
         WriteBatch batch = new WriteBatch();
         batch.put(Tables.AUTH_USERS, name.toByteArray(), new byte[0]);
         batch.put(Tables.META, name.toByteArray(), new byte[0]);
-        engine.commit(batch);
+        backend.commit(batch);
         Path copy = directory.resolve("copy");
         try (SavedState state = SavedState.open(save(), false)) {
             state.copy(copy, row -> row);

@@ -61,7 +61,7 @@ class StoppedEtcdTest {
         BoltWriter measuring = BoltWriter.measure();
         fill(measuring);
         ByteArrayOutputStream file = new ByteArrayOutputStream();
-        PagePieces pieces = new PagePieces(1 << 16, piece -> file.write(SavedState.bytes(piece)));
+        PageChunker pieces = new PageChunker(1 << 16, piece -> file.write(SavedState.bytes(piece)));
         BoltWriter writer = BoltWriter.write(pieces, measuring.finish());
         fill(writer);
         writer.finish();

@@ -25,7 +25,7 @@ class SwapTest {
     @TempDir
     private Path directory;
 
-    private final MemoryEngines process = new MemoryEngines();
+    private final MemoryBackends process = new MemoryBackends();
     private DataDir dir;
     private Swap swap;
 
@@ -85,7 +85,7 @@ class SwapTest {
         process.revive();
         recover();
         if (death != null) {
-            assertThat(death).isInstanceOf(MemoryEngines.DiedException.class);
+            assertThat(death).isInstanceOf(MemoryBackends.DiedException.class);
         }
         return death != null;
     }
@@ -148,7 +148,7 @@ class SwapTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void aQuarantinedEngineComesBackWithItsWalAndNeverRejoins(boolean ownWal) throws Exception {
+    void aQuarantinedBackendComesBackWithItsWalAndNeverRejoins(boolean ownWal) throws Exception {
         for (int changes = 0; ; changes++) {
             begin("run" + changes, ownWal);
             fill("corrupt");
@@ -188,7 +188,7 @@ class SwapTest {
     }
 
     @Test
-    void aQuarantinedEngineOutlivesTheRemovalOfItsMember() throws Exception {
+    void aQuarantinedBackendOutlivesTheRemovalOfItsMember() throws Exception {
         begin("run", false);
         fill("corrupt");
         swap.quarantine();

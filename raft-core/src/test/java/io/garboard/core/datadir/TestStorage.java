@@ -10,7 +10,7 @@ public final class TestStorage {
     private TestStorage() {}
 
     /** First finishes what a crash has interrupted, and quarantines a corrupt engine, as every start does. */
-    public static MemberStorage open(DataDir dir, Engines engines) throws IOException, StorageException {
+    public static MemberStorage open(DataDir dir, BackendOpener backends) throws IOException, StorageException {
         dir.disk().createDirectories(dir.path(Name.SNAP));
         Swap swap = new Swap(dir);
         for (Swap.Interrupted operation = swap.interrupted(); operation != null; operation = swap.interrupted()) {
@@ -19,6 +19,6 @@ public final class TestStorage {
         if (dir.has(Name.CORRUPT) && dir.has(Name.REPLACEABLE)) {
             swap.quarantine();
         }
-        return MemberStorage.open(dir, engines, false);
+        return MemberStorage.open(dir, backends, false);
     }
 }

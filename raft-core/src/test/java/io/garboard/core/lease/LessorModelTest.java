@@ -36,7 +36,7 @@ class LessorModelTest {
     private static final int ACTIONS = 400;
 
     @Test
-    void does_what_a_map_of_times_does() {
+    void lessorMatchesAModelOfExpiryTimes() {
         Long only = Long.getLong("seed");
         LongStream seeds = only == null ? LongStream.rangeClosed(1, SEEDS) : LongStream.of(only);
         seeds.forEach(seed -> {

@@ -101,7 +101,7 @@ class LessorTest {
     }
 
     @Test
-    void only_so_many_wait_for_one_revocation() {
+    void renewalsWaitingForOneRevocationAreBounded() {
         lessor.promote(Duration.ZERO);
         lessor.grant(1, 5, rows);
         now.set(5 * SECOND);

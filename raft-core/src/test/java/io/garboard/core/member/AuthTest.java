@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.garboard.core.auth.PlainPasswords;
 import io.garboard.core.error.EtcdError;
-import io.garboard.core.service.AnswerRoom;
 import io.garboard.core.service.Caller;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.ResponseCallback;
+import io.garboard.core.service.ResponseRoom;
 import io.garboard.core.service.WatchStream;
 import io.garboard.etcd.auth.Permission;
 import io.garboard.etcd.rpc.AlarmRequest;
@@ -126,17 +126,17 @@ class AuthTest {
     }
 
     private static <Q, R> R succeed(Method<Q, R> method, RequestContext context, Q request) {
-        return Answer.of(callback -> method.call(context, request, callback));
+        return Response.of(callback -> method.call(context, request, callback));
     }
 
     private static <Q, R> @Nullable EtcdError refusal(Method<Q, R> method, RequestContext context, Q request) {
-        return Answer.<R>refusalOf(callback -> method.call(context, request, callback))
+        return Response.<R>refusalOf(callback -> method.call(context, request, callback))
                 .orElse(null);
     }
 
     private static RequestContext with(@Nullable String token) {
         return new RequestContext(
-                1, new Caller("", "/127.0.0.1:1", Set.of()), Long.MAX_VALUE, AnswerRoom.UNLIMITED, () -> token);
+                1, new Caller("", "/127.0.0.1:1", Set.of()), Long.MAX_VALUE, ResponseRoom.UNLIMITED, () -> token);
     }
 
     private RequestContext login(String name, String password) {
@@ -178,13 +178,13 @@ class AuthTest {
                                                 .setSerializable(true)
                                                 .build(),
                                         callback));
-                assertThat(Answer.refusalOf(read)).isEmpty();
+                assertThat(Response.refusalOf(read)).isEmpty();
             }
         }
     }
 
     @Test
-    void whatRootMayOthersMayNot() {
+    void permissionsAreEnforcedForAllButRoot() {
         RequestContext alice = login("alice", "a");
         assertThat(refusal(first.kv()::put, alice, put(OWN))).isNull();
         assertThat(refusal(first.kv()::put, alice, put(OTHER))).isEqualTo(EtcdError.PERMISSION_DENIED);
@@ -214,7 +214,7 @@ class AuthTest {
 
     /** A lease's keys are deleted with it: who may not delete them may not join them, nor end the lease (GHSA-x35m-3gp4-4fh5). */
     @Test
-    void aLeaseWithKeysOfOthersIsTheirs() {
+    void attachingToLeaseNeedsPermissionForAllItsKeys() {
         RequestContext alice = login("alice", "a");
         LeaseGrantResponse lease = succeed(
                 first.lease()::grant,
@@ -233,7 +233,7 @@ class AuthTest {
     }
 
     @Test
-    void whoLosesTheRightToAKeyHearsNothingOfItAnyMore() {
+    void revokedPermissionCancelsTheWatch() {
         RequestContext alice = login("alice", "a");
         List<WatchResponse> heard = new ArrayList<>();
         WatchStream stream = first.watch().open(alice, () -> {});

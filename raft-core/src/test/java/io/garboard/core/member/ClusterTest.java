@@ -84,9 +84,9 @@ class ClusterTest {
     }
 
     @Test
-    void eachMemberTellsHowAllAre() throws Exception {
+    void everyMemberReportsTheStatusOfAllMembers() throws Exception {
         for (TestMember member : cluster.members) {
-            Map<Long, StatusResponse> all = Answer.<Map<Long, StatusResponse>>persistently(
+            Map<Long, StatusResponse> all = Response.<Map<Long, StatusResponse>>persistently(
                     callback -> member.get().maintenance().statusOfAll(INTERNAL, callback));
             assertThat(all.keySet())
                     .isEqualTo(cluster.members.stream().map(other -> other.id).collect(Collectors.toSet()));
@@ -94,14 +94,14 @@ class ClusterTest {
         }
         TestMember stopped = cluster.follower();
         stopped.stop();
-        Map<Long, StatusResponse> rest = Answer.<Map<Long, StatusResponse>>persistently(
+        Map<Long, StatusResponse> rest = Response.<Map<Long, StatusResponse>>persistently(
                 callback -> cluster.leader().get().maintenance().statusOfAll(INTERNAL, callback));
         assertThat(rest).hasSize(2).doesNotContainKey(stopped.id);
         cluster.restart(stopped);
     }
 
     @Test
-    void theClusterGoesByAnEarlierVersionUntilThatIsCancelled() throws Exception {
+    void downgradeLowersClusterVersionUntilCancelled() throws Exception {
         awaitVersion(EtcdVersion.CLUSTER);
         downgrade(DowngradeRequest.DowngradeAction.ENABLE, "3.6");
         awaitVersion("3.6.0");
@@ -126,7 +126,7 @@ class ClusterTest {
                 .setAction(action)
                 .setVersion(version)
                 .build();
-        Answer.<DowngradeResponse>persistently(
+        Response.<DowngradeResponse>persistently(
                 callback -> cluster.follower().get().maintenance().downgrade(INTERNAL, request, callback));
     }
 
@@ -163,7 +163,7 @@ class ClusterTest {
         PutRequest put =
                 PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("a")).build();
         EtcdError error =
-                Answer.<PutResponse>errorOf(callback -> alone.get().kv().put(INTERNAL, put, callback));
+                Response.<PutResponse>errorOf(callback -> alone.get().kv().put(INTERNAL, put, callback));
         // If it has missed the leader before it was asked, there was nobody to send this to.
         assertThat(error.text()).containsAnyOf("etcdserver: request timed out", "context deadline exceeded");
         assertThat(alone.readHere("a")).isEqualTo("1");
@@ -174,7 +174,7 @@ class ClusterTest {
     }
 
     @Test
-    void theLeadershipIsHandedToWhoeverIsNamed() {
+    void leadershipMovesToTheRequestedMember() {
         // Whoever leads may have changed by the time that it is asked.
         Eventually.holds("a follower gives nothing away", () -> {
             TestMember leader = cluster.leader();
@@ -195,7 +195,7 @@ class ClusterTest {
 
     /** Empty if it was handed over. */
     private static Optional<EtcdError> moveLeader(TestMember member, long target) {
-        return Answer.<MoveLeaderResponse>refusalOf(
+        return Response.<MoveLeaderResponse>refusalOf(
                 callback -> member.get().maintenance().moveLeader(INTERNAL, moveTo(target), callback));
     }
 

@@ -56,7 +56,7 @@ class CompactionWaitTest {
                     .setRevision(member.put("a", "1"))
                     .build();
             member.get().saveBeforeCompactions(changes);
-            Answer.<CompactionResponse>of(callback -> member.get().kv().compact(context, request, callback));
+            Response.<CompactionResponse>of(callback -> member.get().kv().compact(context, request, callback));
         }
     }
 }

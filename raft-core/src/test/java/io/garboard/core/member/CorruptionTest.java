@@ -66,12 +66,12 @@ class CorruptionTest {
                 .build();
         WriteBatch batch = new WriteBatch();
         batch.put(Tables.KEY, rowKey, damaged.toByteArray());
-        member.engine().commit(batch);
+        member.backend().commit(batch);
         return true;
     }
 
     private static byte @Nullable [] find(TestMember member, String key) throws StorageException {
-        try (ReadView view = member.engine().openReadView();
+        try (ReadView view = member.backend().openReadView();
                 RowCursor cursor = view.scan(Tables.KEY, new byte[0], null)) {
             while (cursor.next()) {
                 if (KeyValue.parseFrom(cursor.value()).getKey().toStringUtf8().equals(key)) {
@@ -95,7 +95,7 @@ class CorruptionTest {
         }
         PutRequest put =
                 PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("x")).build();
-        assertThat(Answer.<PutResponse>lastingErrorOf(
+        assertThat(Response.<PutResponse>lastingErrorOf(
                         callback -> cluster.follower().get().kv().put(INTERNAL, put, callback)))
                 .isEqualTo(EtcdError.CORRUPT);
     }
@@ -121,7 +121,7 @@ class CorruptionTest {
             cluster.leader().put("b", "1");
             CompactionRequest request =
                     CompactionRequest.newBuilder().setRevision(revision).build();
-            Answer.<CompactionResponse>persistently(
+            Response.<CompactionResponse>persistently(
                     callback -> cluster.leader().get().kv().compact(INTERNAL, request, callback));
             awaitAlarm(cluster, corrupt);
         }
@@ -138,7 +138,7 @@ class CorruptionTest {
                         .setRequestPut(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k" + i))));
             }
             for (int i = 0; i < 30; i++) {
-                Answer.<TxnResponse>persistently(
+                Response.<TxnResponse>persistently(
                         callback -> cluster.leader().get().kv().txn(INTERNAL, thousand.build(), callback));
             }
             ByteString zero = ByteString.copyFrom(new byte[1]);
@@ -146,12 +146,12 @@ class CorruptionTest {
                     .setKey(zero)
                     .setRangeEnd(zero)
                     .build();
-            Answer.<DeleteRangeResponse>persistently(
+            Response.<DeleteRangeResponse>persistently(
                     callback -> cluster.leader().get().kv().deleteRange(INTERNAL, everything, callback));
             long revision = cluster.leader().get().store().currentRevision();
             CompactionRequest request =
                     CompactionRequest.newBuilder().setRevision(revision).build();
-            Answer.<CompactionResponse>persistently(
+            Response.<CompactionResponse>persistently(
                     callback -> cluster.leader().get().kv().compact(INTERNAL, request, callback));
             while (cluster.members.stream()
                     .anyMatch(member -> member.get().store().finishedCompactRevision() < revision)) {
@@ -164,7 +164,7 @@ class CorruptionTest {
     }
 
     @Test
-    void theCheckAtStartNamesWhoDiffers() throws Exception {
+    void initialCheckNamesTheDivergentMember() throws Exception {
         try (TestCluster cluster = TestCluster.of(3, directory)) {
             cluster.leader().put("a", "1");
             cluster.members.forEach(member -> assertThat(member.read("a")).isEqualTo("1"));
@@ -180,7 +180,7 @@ class CorruptionTest {
     }
 
     @Test
-    void aMemberThatALeaderContradictsStaysOut() throws Exception {
+    void memberThatDivergesFromTheLeaderIsExcluded() throws Exception {
         try (TestCluster cluster = TestCluster.of(3, directory)) {
             TestMember leader = cluster.leader();
             TestMember diverged = cluster.follower();

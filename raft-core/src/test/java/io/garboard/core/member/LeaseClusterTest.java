@@ -45,7 +45,7 @@ class LeaseClusterTest {
     private static long grant(TestMember member, long ttlSeconds) {
         LeaseGrantRequest request =
                 LeaseGrantRequest.newBuilder().setTTL(ttlSeconds).build();
-        return Answer.<LeaseGrantResponse>persistently(
+        return Response.<LeaseGrantResponse>persistently(
                         callback -> member.get().lease().grant(INTERNAL, request, callback))
                 .getID();
     }
@@ -53,7 +53,7 @@ class LeaseClusterTest {
     private static long keepAlive(TestMember member, long id) {
         LeaseKeepAliveRequest request =
                 LeaseKeepAliveRequest.newBuilder().setID(id).build();
-        return Answer.<LeaseKeepAliveResponse>persistently(
+        return Response.<LeaseKeepAliveResponse>persistently(
                         callback -> member.get().lease().keepAlive(INTERNAL, request, callback))
                 .getTTL();
     }
@@ -61,7 +61,7 @@ class LeaseClusterTest {
     private static LeaseTimeToLiveResponse timeToLive(TestMember member, long id) {
         LeaseTimeToLiveRequest request =
                 LeaseTimeToLiveRequest.newBuilder().setID(id).setKeys(true).build();
-        return Answer.persistently(callback -> member.get().lease().timeToLive(INTERNAL, request, callback));
+        return Response.persistently(callback -> member.get().lease().timeToLive(INTERNAL, request, callback));
     }
 
     /** Its original decides which leases end. */
@@ -79,13 +79,13 @@ class LeaseClusterTest {
         });
         DeleteRangeRequest delete =
                 DeleteRangeRequest.newBuilder().setKey(CopyMark.KEY).build();
-        var unused = Answer.<DeleteRangeResponse>persistently(
+        var unused = Response.<DeleteRangeResponse>persistently(
                 callback -> leader.get().kv().deleteRange(INTERNAL, delete, callback));
         Eventually.holds("it ends", () -> timeToLive(leader, id).getTTL() == -1);
     }
 
     @Test
-    void everyMemberGrantsRenewsAndTells() {
+    void everyMemberServesGrantKeepAliveAndTimeToLive() {
         long id = grant(cluster.follower(), 600);
         cluster.leader().put("a", "1", id);
         for (TestMember member : cluster.members) {
@@ -108,7 +108,7 @@ class LeaseClusterTest {
                     .setKey(ByteString.copyFromUtf8(key))
                     .setLease(lease)
                     .build();
-            Optional<EtcdError> refusal = Answer.<PutResponse>refusalOf(
+            Optional<EtcdError> refusal = Response.<PutResponse>refusalOf(
                     callback -> cluster.leader().get().kv().put(INTERNAL, put, callback));
             if (refusal.isEmpty()) {
                 return lease;

@@ -36,14 +36,14 @@ class MembershipTest {
     }
 
     private static EtcdError addFails(TestMember member, String url, boolean learner) {
-        return Answer.<MemberAddResponse>lastingErrorOf(
+        return Response.<MemberAddResponse>lastingErrorOf(
                 callback -> member.get().cluster().memberAdd(INTERNAL, add(url, learner), callback));
     }
 
     private static List<Member> promote(TestMember on, long id) {
         MemberPromoteRequest request =
                 MemberPromoteRequest.newBuilder().setID(id).build();
-        return Answer.<MemberPromoteResponse>persistently(
+        return Response.<MemberPromoteResponse>persistently(
                         callback -> on.get().cluster().memberPromote(INTERNAL, request, callback))
                 .getMembersList();
     }
@@ -51,20 +51,20 @@ class MembershipTest {
     private static EtcdError promoteFails(TestMember on, long id) {
         MemberPromoteRequest request =
                 MemberPromoteRequest.newBuilder().setID(id).build();
-        return Answer.<MemberPromoteResponse>lastingErrorOf(
+        return Response.<MemberPromoteResponse>lastingErrorOf(
                 callback -> on.get().cluster().memberPromote(INTERNAL, request, callback));
     }
 
     private static List<Member> remove(TestMember on, long id) {
         MemberRemoveRequest request = MemberRemoveRequest.newBuilder().setID(id).build();
-        return Answer.<MemberRemoveResponse>persistently(
+        return Response.<MemberRemoveResponse>persistently(
                         callback -> on.get().cluster().memberRemove(INTERNAL, request, callback))
                 .getMembersList();
     }
 
     private static EtcdError removeFails(TestMember on, long id) {
         MemberRemoveRequest request = MemberRemoveRequest.newBuilder().setID(id).build();
-        return Answer.<MemberRemoveResponse>lastingErrorOf(
+        return Response.<MemberRemoveResponse>lastingErrorOf(
                 callback -> on.get().cluster().memberRemove(INTERNAL, request, callback));
     }
 
@@ -103,7 +103,7 @@ class MembershipTest {
     }
 
     @Test
-    void whoIsRemovedStopsAndTheOthersGoOn() throws Exception {
+    void removedMemberStopsAndClusterKeepsServing() throws Exception {
         try (TestCluster cluster = TestCluster.of(3, directory)) {
             TestMember gone = cluster.follower();
             assertThat(remove(cluster.leader(), gone.id)).hasSize(2).noneMatch(member -> member.getID() == gone.id);
@@ -155,7 +155,7 @@ class MembershipTest {
     }
 
     @Test
-    void aRestartFindsWhoBelongs() throws Exception {
+    void membershipChangesSurviveRestart() throws Exception {
         try (TestCluster cluster = TestCluster.of(3, directory)) {
             TestMember gone = cluster.follower();
             remove(cluster.leader(), gone.id);
@@ -210,7 +210,7 @@ class MembershipTest {
                     .setID(member.id)
                     .addPeerURLs("http://elsewhere.test:2380")
                     .build();
-            Answer.<MemberUpdateResponse>persistently(
+            Response.<MemberUpdateResponse>persistently(
                     callback -> member.get().cluster().memberUpdate(INTERNAL, request, callback));
             assertThat(cluster.leader().members())
                     .filteredOn(listed -> listed.getID() == member.id)
@@ -221,7 +221,7 @@ class MembershipTest {
     private static EtcdError updateFails(TestMember member, long id, String url) {
         MemberUpdateRequest request =
                 MemberUpdateRequest.newBuilder().setID(id).addPeerURLs(url).build();
-        return Answer.<MemberUpdateResponse>lastingErrorOf(
+        return Response.<MemberUpdateResponse>lastingErrorOf(
                 callback -> member.get().cluster().memberUpdate(INTERNAL, request, callback));
     }
 

@@ -53,7 +53,7 @@ class PromotionCountersTest {
     }
 
     @Test
-    void whatAnotherMemberHasToDecideIsCountedThere() {
+    void notLeaderErrorIsNotCountedAsFailure() {
         counting.fail(EtcdError.NOT_LEADER);
         assertThat(counters.failed()).isEmpty();
         assertThat(heard).containsExactly(EtcdError.NOT_LEADER);

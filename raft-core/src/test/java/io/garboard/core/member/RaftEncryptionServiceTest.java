@@ -51,7 +51,7 @@ class RaftEncryptionServiceTest {
     @TempDir
     Path directory;
 
-    private final InMemoryStorage engine = new InMemoryStorage();
+    private final InMemoryStorage backend = new InMemoryStorage();
 
     @SuppressWarnings("NullAway.Init") // every test opens it first
     private RaftMember member;
@@ -60,7 +60,7 @@ class RaftEncryptionServiceTest {
         MemberConfig config = new MemberConfig(
                 "default",
                 List.of("http://localhost:2379"),
-                ClusterSettings.found(
+                ClusterSettings.bootstrap(
                         List.of(new ClusterMember(ID, "", List.of("http://localhost:2380"), List.of(), false))),
                 directory.resolve("wal"),
                 true,
@@ -75,7 +75,7 @@ class RaftEncryptionServiceTest {
                 ApplyConfig.DEFAULT,
                 SpaceConfig.DEFAULT,
                 PlainPasswords.CONFIG);
-        member = RaftMember.start(config, engine, AutoCompaction.off(), MemberObservers.NONE, (reason, cause) -> {
+        member = RaftMember.start(config, backend, AutoCompaction.off(), MemberObservers.NONE, (reason, cause) -> {
             throw new AssertionError(reason, cause);
         });
         member.ready().get();
@@ -106,15 +106,16 @@ class RaftEncryptionServiceTest {
     }
 
     private static void change(EncryptionService encryption) {
-        Answer.<EncryptionState>of(callback -> encryption.change(change(0, "A").build(), callback));
+        Response.<EncryptionState>of(
+                callback -> encryption.change(change(0, "A").build(), callback));
     }
 
     private EtcdError refusalOf(PutRequest put) {
-        return Answer.<PutResponse>errorOf(callback -> member.kv().put(INTERNAL, put, callback));
+        return Response.<PutResponse>errorOf(callback -> member.kv().put(INTERNAL, put, callback));
     }
 
     private void put(PutRequest put) {
-        Answer.<PutResponse>of(callback -> member.kv().put(INTERNAL, put, callback));
+        Response.<PutResponse>of(callback -> member.kv().put(INTERNAL, put, callback));
     }
 
     @Test
@@ -122,7 +123,7 @@ class RaftEncryptionServiceTest {
         EncryptionService encryption = open();
         put(put("/s/1", "plain"));
 
-        EncryptionState state = Answer.<EncryptionState>of(
+        EncryptionState state = Response.<EncryptionState>of(
                 callback -> encryption.change(change(0, "A").build(), callback));
 
         assertThat(state.getVersion()).isEqualTo(1);
@@ -139,11 +140,11 @@ class RaftEncryptionServiceTest {
                         .setRequestTxn(TxnRequest.newBuilder()
                                 .addSuccess(RequestOp.newBuilder().setRequestPut(put("/s/3", "plain")))))
                 .build();
-        assertThat(Answer.<TxnResponse>errorOf(callback -> member.kv().txn(INTERNAL, nested, callback)))
+        assertThat(Response.<TxnResponse>errorOf(callback -> member.kv().txn(INTERNAL, nested, callback)))
                 .isEqualTo(EtcdError.ENCRYPTION_CHANGED);
         put(put("/s/2", "Acipher"));
         put(put("/other", "plain"));
-        assertThat(Answer.<EncryptionState>errorOf(
+        assertThat(Response.<EncryptionState>errorOf(
                         callback -> encryption.change(change(0, "B").build(), callback)))
                 .isEqualTo(EtcdError.ENCRYPTION_CHANGED);
     }
@@ -165,10 +166,10 @@ class RaftEncryptionServiceTest {
                 .addSuccess(RequestOp.newBuilder().setRequestTxn(compares))
                 .build();
         for (TxnRequest txn : List.of(compares, nested)) {
-            assertThat(Answer.<TxnResponse>errorOf(callback -> member.kv().txn(INTERNAL, txn, callback)))
+            assertThat(Response.<TxnResponse>errorOf(callback -> member.kv().txn(INTERNAL, txn, callback)))
                     .isEqualTo(EtcdError.ENCRYPTION_CHANGED);
         }
-        assertThat(Answer.<TxnResponse>of(callback -> member.kv()
+        assertThat(Response.<TxnResponse>of(callback -> member.kv()
                                 .txn(
                                         INTERNAL,
                                         compares.toBuilder()
@@ -221,11 +222,11 @@ class RaftEncryptionServiceTest {
                         .setRow(bytes("nonsense")))
                 .build();
 
-        assertThat(Answer.<EncryptionState>errorOf(
+        assertThat(Response.<EncryptionState>errorOf(
                         callback -> member.encryption().rewrite(stale, callback)))
                 .isEqualTo(EtcdError.ENCRYPTION_CHANGED);
         EncryptionState state =
-                Answer.<EncryptionState>of(callback -> member.encryption().rewrite(wrongHash, callback));
+                Response.<EncryptionState>of(callback -> member.encryption().rewrite(wrongHash, callback));
 
         assertThat(state.getReencryption().getRewritten()).isZero();
         assertThat(state.getReencryption().getComplete()).isTrue();
@@ -247,7 +248,7 @@ class RaftEncryptionServiceTest {
                 .setToCursor(ByteString.copyFrom(next))
                 .addAllRows(rows)
                 .build();
-        return Answer.of(callback -> encryption.rewrite(step, callback));
+        return Response.of(callback -> encryption.rewrite(step, callback));
     }
 
     private static RewrittenRow rewritten(byte[] rowKey, byte[] row) {
@@ -271,7 +272,7 @@ class RaftEncryptionServiceTest {
                 .setKey(bytes("/s/1"))
                 .setRevision(revision)
                 .build();
-        RangeResponse response = Answer.of(callback -> member.kv().range(INTERNAL, request, callback));
+        RangeResponse response = Response.of(callback -> member.kv().range(INTERNAL, request, callback));
         return KeyValue.parseFrom(response.getKvs(0)).getValue().toStringUtf8();
     }
 }

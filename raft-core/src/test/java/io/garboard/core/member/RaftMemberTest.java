@@ -14,7 +14,7 @@ import io.garboard.core.member.state.ClusterSettings;
 import io.garboard.core.member.state.MemberConfig;
 import io.garboard.core.member.state.MemberObservers;
 import io.garboard.core.membership.ClusterIdentity;
-import io.garboard.core.mvcc.TestAnswerBuffer;
+import io.garboard.core.mvcc.TestResponseBuffer;
 import io.garboard.core.node.NodeConfig;
 import io.garboard.core.quota.SpaceConfig;
 import io.garboard.core.service.MemberMetric;
@@ -61,7 +61,7 @@ class RaftMemberTest {
     @TempDir
     Path directory;
 
-    private InMemoryStorage engine = new InMemoryStorage();
+    private InMemoryStorage backend = new InMemoryStorage();
     private long answerBytes = 64 << 20;
 
     @SuppressWarnings("NullAway.Init") // every test opens it first
@@ -71,7 +71,7 @@ class RaftMemberTest {
         MemberConfig config = new MemberConfig(
                 "default",
                 List.of("http://localhost:2379"),
-                ClusterSettings.found(List.of(new ClusterMember(MEMBER_ID, "", PEER_URLS, List.of(), false))),
+                ClusterSettings.bootstrap(List.of(new ClusterMember(MEMBER_ID, "", PEER_URLS, List.of(), false))),
                 directory.resolve("wal"),
                 true,
                 quotaBytes,
@@ -85,7 +85,7 @@ class RaftMemberTest {
                 ApplyConfig.DEFAULT,
                 SpaceConfig.DEFAULT,
                 PlainPasswords.CONFIG);
-        member = RaftMember.start(config, engine, AutoCompaction.off(), MemberObservers.NONE, (reason, cause) -> {
+        member = RaftMember.start(config, backend, AutoCompaction.off(), MemberObservers.NONE, (reason, cause) -> {
             throw new AssertionError(reason, cause);
         });
         member.ready().get(120, TimeUnit.SECONDS);
@@ -109,7 +109,7 @@ class RaftMemberTest {
                 .setValue(bytes(value))
                 .setLease(lease)
                 .build();
-        return Answer.<io.garboard.etcd.wire.PutResponse>of(
+        return Response.<io.garboard.etcd.wire.PutResponse>of(
                         callback -> member.kv().put(INTERNAL, request, callback))
                 .getHeader()
                 .getRevision();
@@ -117,11 +117,11 @@ class RaftMemberTest {
 
     private RangeResponse get(String key) {
         RangeRequest request = RangeRequest.newBuilder().setKey(bytes(key)).build();
-        return Answer.of(callback -> member.kv().range(INTERNAL, request, callback));
+        return Response.of(callback -> member.kv().range(INTERNAL, request, callback));
     }
 
     private int hash() {
-        return Answer.<io.garboard.etcd.rpc.HashKVResponse>of(
+        return Response.<io.garboard.etcd.rpc.HashKVResponse>of(
                         callback -> member.maintenance().hashKv(INTERNAL, HashKVRequest.getDefaultInstance(), callback))
                 .getHash();
     }
@@ -131,7 +131,7 @@ class RaftMemberTest {
     }
 
     @Test
-    void whatIsAcknowledgedIsReadAtOnceWithCompleteHeaders() throws Exception {
+    void acknowledgedWriteIsReadableAtOnceWithCompleteHeader() throws Exception {
         open(-1);
         assertThat(put("a", "1")).isEqualTo(2);
         RangeResponse found = get("a");
@@ -143,7 +143,7 @@ class RaftMemberTest {
     }
 
     @Test
-    void aRestartFindsEverythingThroughEngineAndLog() throws Exception {
+    void aRestartFindsEverythingThroughBackendAndLog() throws Exception {
         open(-1);
         for (int i = 0; i < 200; i++) {
             put("key-" + i % 20, "value-" + i);
@@ -156,21 +156,21 @@ class RaftMemberTest {
     }
 
     @Test
-    void anEngineThatLostEverythingIsFilledAgainFromTheLog() throws Exception {
+    void aBackendThatLostEverythingIsFilledAgainFromTheLog() throws Exception {
         open(-1);
         for (int i = 0; i < 200; i++) {
             put("key-" + i % 20, "value-" + i);
         }
         int hash = hash();
         member.close();
-        engine = new InMemoryStorage();
+        backend = new InMemoryStorage();
         open(-1);
         assertThat(hash()).isEqualTo(hash);
         assertThat(members()).extracting(Member::getName).containsExactly("default");
     }
 
     private List<Member> members() {
-        return Answer.<io.garboard.etcd.rpc.MemberListResponse>of(callback -> member.cluster()
+        return Response.<io.garboard.etcd.rpc.MemberListResponse>of(callback -> member.cluster()
                         .memberList(
                                 INTERNAL,
                                 MemberListRequest.newBuilder()
@@ -187,7 +187,7 @@ class RaftMemberTest {
         assertThat(members()).hasSize(1);
         assertThat(members().get(0).getID()).isEqualTo(MEMBER_ID);
         assertThat(members().get(0).getPeerURLsList()).isEqualTo(PEER_URLS);
-        StatusResponse status = Answer.of(
+        StatusResponse status = Response.of(
                 callback -> member.maintenance().status(INTERNAL, StatusRequest.getDefaultInstance(), callback));
         assertThat(status.getLeader()).isEqualTo(MEMBER_ID);
         assertThat(status.getVersion()).isEqualTo("3.7.1");
@@ -210,7 +210,7 @@ class RaftMemberTest {
         put("w/1", "b");
         DeleteRangeRequest delete =
                 DeleteRangeRequest.newBuilder().setKey(bytes("w/1")).build();
-        Answer.<io.garboard.etcd.wire.DeleteRangeResponse>of(
+        Response.<io.garboard.etcd.wire.DeleteRangeResponse>of(
                 callback -> member.kv().deleteRange(INTERNAL, delete, callback));
         StringBuilder seen = new StringBuilder();
         for (int events = 0; events < 3; ) {
@@ -237,7 +237,7 @@ class RaftMemberTest {
     @Test
     void aRevokedLeaseTakesItsKeysInOneRevision() throws Exception {
         open(-1);
-        long lease = Answer.<io.garboard.etcd.rpc.LeaseGrantResponse>of(callback -> member.lease()
+        long lease = Response.<io.garboard.etcd.rpc.LeaseGrantResponse>of(callback -> member.lease()
                         .grant(
                                 INTERNAL,
                                 LeaseGrantRequest.newBuilder().setTTL(100).build(),
@@ -245,7 +245,7 @@ class RaftMemberTest {
                 .getID();
         put("l/1", "x", lease);
         put("l/2", "x", lease);
-        assertThat(Answer.<io.garboard.etcd.rpc.LeaseTimeToLiveResponse>of(callback -> member.lease()
+        assertThat(Response.<io.garboard.etcd.rpc.LeaseTimeToLiveResponse>of(callback -> member.lease()
                                 .timeToLive(
                                         INTERNAL,
                                         LeaseTimeToLiveRequest.newBuilder()
@@ -255,7 +255,7 @@ class RaftMemberTest {
                                         callback))
                         .getKeysList())
                 .containsExactly(bytes("l/1"), bytes("l/2"));
-        assertThat(Answer.<io.garboard.etcd.rpc.LeaseKeepAliveResponse>of(callback -> member.lease()
+        assertThat(Response.<io.garboard.etcd.rpc.LeaseKeepAliveResponse>of(callback -> member.lease()
                                 .keepAlive(
                                         INTERNAL,
                                         LeaseKeepAliveRequest.newBuilder()
@@ -265,13 +265,13 @@ class RaftMemberTest {
                         .getTTL())
                 .isEqualTo(100);
         LeaseRevokeRequest revoke = LeaseRevokeRequest.newBuilder().setID(lease).build();
-        assertThat(Answer.<io.garboard.etcd.rpc.LeaseRevokeResponse>of(
+        assertThat(Response.<io.garboard.etcd.rpc.LeaseRevokeResponse>of(
                                 callback -> member.lease().revoke(INTERNAL, revoke, callback))
                         .getHeader()
                         .getRevision())
                 .isEqualTo(4);
         assertThat(get("l/1").getCount()).isZero();
-        assertThat(Answer.<io.garboard.etcd.rpc.LeaseRevokeResponse>errorOf(
+        assertThat(Response.<io.garboard.etcd.rpc.LeaseRevokeResponse>errorOf(
                         callback -> member.lease().revoke(INTERNAL, revoke, callback)))
                 .isEqualTo(EtcdError.LEASE_NOT_FOUND);
     }
@@ -289,10 +289,10 @@ class RaftMemberTest {
                 .setRangeEnd(bytes("lonh"))
                 .setLimit(20)
                 .build();
-        assertThat(Answer.<RangeResponse>errorOf(callback -> member.kv().range(INTERNAL, request, callback)))
+        assertThat(Response.<RangeResponse>errorOf(callback -> member.kv().range(INTERNAL, request, callback)))
                 .isEqualTo(EtcdError.ANSWER_TOO_LARGE);
-        TestAnswerBuffer buffer = new TestAnswerBuffer();
-        RangeResponse rest = Answer.of(callback -> member.kv().range(INTERNAL, request, buffer, callback));
+        TestResponseBuffer buffer = new TestResponseBuffer();
+        RangeResponse rest = Response.of(callback -> member.kv().range(INTERNAL, request, buffer, callback));
         assertThat(RangeResponse.parseFrom(buffer.with(rest)).getKvsCount()).isEqualTo(10);
     }
 
@@ -306,10 +306,10 @@ class RaftMemberTest {
                 .setRevision(5000)
                 .setPhysical(true)
                 .build();
-        Answer.<io.garboard.etcd.rpc.CompactionResponse>of(
+        Response.<io.garboard.etcd.rpc.CompactionResponse>of(
                 callback -> member.kv().compact(INTERNAL, compaction, callback));
         assertThat(member.metrics().value(MemberMetric.COMPACT_KEYS)).isEqualTo(4998);
-        assertThat(Answer.<io.garboard.etcd.rpc.CompactionResponse>errorOf(
+        assertThat(Response.<io.garboard.etcd.rpc.CompactionResponse>errorOf(
                         callback -> member.kv().compact(INTERNAL, compaction, callback)))
                 .isEqualTo(EtcdError.COMPACTED);
     }
@@ -324,23 +324,23 @@ class RaftMemberTest {
                     .setValue(ByteString.copyFrom(new byte[1000]))
                     .build();
             try {
-                Answer.<io.garboard.etcd.wire.PutResponse>of(
+                Response.<io.garboard.etcd.wire.PutResponse>of(
                         callback -> member.kv().put(INTERNAL, request, callback));
             } catch (AssertionError e) {
-                refusal = Answer.<io.garboard.etcd.wire.PutResponse>errorOf(
+                refusal = Response.<io.garboard.etcd.wire.PutResponse>errorOf(
                         callback -> member.kv().put(INTERNAL, request, callback));
             }
         }
         assertThat(refusal).isEqualTo(EtcdError.NO_SPACE);
         AlarmRequest get = AlarmRequest.newBuilder().setAlarm(AlarmType.NOSPACE).build();
-        assertThat(Answer.<io.garboard.etcd.rpc.AlarmResponse>of(
+        assertThat(Response.<io.garboard.etcd.rpc.AlarmResponse>of(
                                 callback -> member.maintenance().alarm(INTERNAL, get, callback))
                         .getAlarmsList())
                 .hasSize(1);
         assertThat(member.alarms()).hasSize(1);
         DeleteRangeRequest delete =
                 DeleteRangeRequest.newBuilder().setKey(bytes("q0")).build();
-        assertThat(Answer.<io.garboard.etcd.wire.DeleteRangeResponse>of(
+        assertThat(Response.<io.garboard.etcd.wire.DeleteRangeResponse>of(
                                 callback -> member.kv().deleteRange(INTERNAL, delete, callback))
                         .getDeleted())
                 .isEqualTo(1);
@@ -349,7 +349,7 @@ class RaftMemberTest {
                 .setMemberID(MEMBER_ID)
                 .setAlarm(AlarmType.NOSPACE)
                 .build();
-        Answer.<io.garboard.etcd.rpc.AlarmResponse>of(
+        Response.<io.garboard.etcd.rpc.AlarmResponse>of(
                 callback -> member.maintenance().alarm(INTERNAL, disarm, callback));
         assertThat(member.alarms()).isEmpty();
     }
@@ -362,13 +362,13 @@ class RaftMemberTest {
             long revision = put("r", "x".repeat(12_000));
             DeleteRangeRequest delete =
                     DeleteRangeRequest.newBuilder().setKey(bytes("r")).build();
-            Answer.<io.garboard.etcd.wire.DeleteRangeResponse>of(
+            Response.<io.garboard.etcd.wire.DeleteRangeResponse>of(
                     callback -> member.kv().deleteRange(INTERNAL, delete, callback));
             CompactionRequest compaction = CompactionRequest.newBuilder()
                     .setRevision(revision + 1)
                     .setPhysical(true)
                     .build();
-            Answer.<io.garboard.etcd.rpc.CompactionResponse>of(
+            Response.<io.garboard.etcd.rpc.CompactionResponse>of(
                     callback -> member.kv().compact(INTERNAL, compaction, callback));
         }
         assertThat(member.alarms()).isEmpty();

@@ -143,7 +143,7 @@ class SnapshotClusterTest {
     }
 
     @Test
-    void watchersThatACompactionOvertookMeanwhileAreToldSo() throws Exception {
+    void watchersOvertakenByCompactionAreCanceledWithCompactRevision() throws Exception {
         try (TestCluster cluster = TestCluster.of(3, directory)) {
             keepLittleLog(cluster);
             TestMember away = cluster.follower();
@@ -161,7 +161,7 @@ class SnapshotClusterTest {
             write(cluster, 10, 50, away);
             TestMember leader = writer(cluster, away);
             long compacted = leader.get().store().currentRevision();
-            Answer.<CompactionResponse>persistently(callback -> leader.get()
+            Response.<CompactionResponse>persistently(callback -> leader.get()
                     .kv()
                     .compact(
                             INTERNAL,

@@ -93,7 +93,7 @@ class SpaceTest {
     /** False for NO_SPACE. */
     private static <T> boolean accepted(Consumer<ResponseCallback<T>> request) {
         boolean[] refused = {false};
-        var unused = Answer.<Boolean>persistently(outcome -> request.accept(new ResponseCallback<>() {
+        var unused = Response.<Boolean>persistently(outcome -> request.accept(new ResponseCallback<>() {
             @Override
             public void succeed(T response) {
                 outcome.succeed(true);
@@ -142,7 +142,8 @@ class SpaceTest {
                 .setKey(bytes(prefix))
                 .setRangeEnd(bytes(prefix + "~"))
                 .build();
-        Answer.<DeleteRangeResponse>persistently(callback -> member.get().kv().deleteRange(INTERNAL, delete, callback));
+        Response.<DeleteRangeResponse>persistently(
+                callback -> member.get().kv().deleteRange(INTERNAL, delete, callback));
         compact(member);
     }
 
@@ -152,11 +153,11 @@ class SpaceTest {
                 .setRevision(member.put("compact_rev_key", "1"))
                 .setPhysical(true)
                 .build();
-        Answer.<CompactionResponse>persistently(callback -> member.get().kv().compact(INTERNAL, compact, callback));
+        Response.<CompactionResponse>persistently(callback -> member.get().kv().compact(INTERNAL, compact, callback));
     }
 
     private static void alarm(TestMember member, AlarmAction action, long memberId) {
-        Answer.<AlarmResponse>persistently(
+        Response.<AlarmResponse>persistently(
                 callback -> member.get().maintenance().alarm(INTERNAL, QuotaStore.noSpace(action, memberId), callback));
     }
 
@@ -268,7 +269,7 @@ class SpaceTest {
     }
 
     @Test
-    void aStoreThatIsTooSmallNamesNobodyAndKeepsTheControlPlaneAlive() throws Exception {
+    void undersizedQuotaNamesNoOffenderAndAllowsVitalWrites() throws Exception {
         TestMember member = start(1, QUOTA, SpaceConfig.DEFAULT);
         fill(member, i -> "/registry/kind" + i % 10 + "/a/" + i, 4_000);
         fill(member, i -> "/registry/kind" + i % 10 + "/a/" + i % 10, 4_000);
@@ -307,7 +308,7 @@ class SpaceTest {
     }
 
     @Test
-    void aNearlyFullStoreBlamesNobodyOnceTheOffenderIsGone() throws Exception {
+    void nearlyFullStoreRefusesNothingOnceTheOffenderIsDeleted() throws Exception {
         TestMember member = start(1, QUOTA, SpaceConfig.DEFAULT);
         for (int i = 0; used(member) < QUOTA * 92 / 100; i++) {
             puts(member, "/registry/kind" + i % 40 + "/a/" + i, 4_000);
@@ -339,7 +340,7 @@ class SpaceTest {
                         .setModRevision(7))
                 .addSuccess(RequestOp.newBuilder().setRequestPut(request(REPORTS + "a/gone", 1)))
                 .build();
-        assertThat(Answer.<TxnResponse>of(callback -> member.get().kv().txn(INTERNAL, update, callback))
+        assertThat(Response.<TxnResponse>of(callback -> member.get().kv().txn(INTERNAL, update, callback))
                         .getSucceeded())
                 .isFalse();
     }
@@ -510,7 +511,7 @@ class SpaceTest {
                 .setKey(bytes("k/"))
                 .setRangeEnd(bytes("k0"))
                 .build();
-        assertThat(Answer.<DeleteRangeResponse>errorOf(
+        assertThat(Response.<DeleteRangeResponse>errorOf(
                         callback -> member.get().kv().deleteRange(INTERNAL, all, callback)))
                 .isEqualTo(EtcdError.DELETION_TOO_LARGE);
         for (int part = 0; part < 3; part++) {

@@ -33,7 +33,7 @@ final class TestCluster implements AutoCloseable {
         this.settings = settings;
         this.links = new LocalLinks(blocking);
         this.clusterId = ClusterIdentity.clusterId(
-                settings.founders().stream().map(ClusterMember::id).toList());
+                settings.initialMembers().stream().map(ClusterMember::id).toList());
     }
 
     /** Starts a new cluster with members m1, m2 and so on, and waits until each of them serves. */
@@ -59,7 +59,7 @@ final class TestCluster implements AutoCloseable {
             List<String> urls = List.of(TestMember.peerUrl("m" + i));
             founders.add(new ClusterMember(ClusterIdentity.memberId(urls, TOKEN), "", urls, List.of(), false));
         }
-        TestCluster cluster = new TestCluster(directory, change.apply(ClusterSettings.found(founders)));
+        TestCluster cluster = new TestCluster(directory, change.apply(ClusterSettings.bootstrap(founders)));
         for (int i = 1; i <= size; i++) {
             TestMember member = cluster.newMember("m" + i, founders.get(i - 1).id());
             configure.accept(member);
@@ -122,7 +122,7 @@ final class TestCluster implements AutoCloseable {
                 .setIsLearner(learner)
                 .build();
         MemberAddResponse added =
-                Answer.of(callback -> leader().get().cluster().memberAdd(INTERNAL, request, callback));
+                Response.of(callback -> leader().get().cluster().memberAdd(INTERNAL, request, callback));
         TestMember member = newMember(name, added.getMember().getID());
         member.start(links.network(member.id), joining(added.getMembersList()));
         return member;

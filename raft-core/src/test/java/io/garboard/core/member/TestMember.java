@@ -7,7 +7,7 @@ import io.garboard.core.apply.ApplyConfig;
 import io.garboard.core.auth.PlainPasswords;
 import io.garboard.core.compaction.AutoCompaction;
 import io.garboard.core.datadir.DataDir;
-import io.garboard.core.datadir.MemoryEngines;
+import io.garboard.core.datadir.MemoryBackends;
 import io.garboard.core.datadir.TestStorage;
 import io.garboard.core.lease.LessorConfig;
 import io.garboard.core.member.state.ClusterSettings;
@@ -52,7 +52,7 @@ final class TestMember {
 
     final String name;
     final long id;
-    final MemoryEngines engines = new MemoryEngines();
+    final MemoryBackends backends = new MemoryBackends();
 
     /** Why it was told to stop for good. */
     final CompletableFuture<String> removed = new CompletableFuture<>();
@@ -109,7 +109,7 @@ final class TestMember {
         running = RaftMember.start(
                 config,
                 environment,
-                TestStorage.open(dir(), engines.on(environment.disk())),
+                TestStorage.open(dir(), backends.on(environment.disk())),
                 AutoCompaction.off(),
                 MemberObservers.NONE,
                 (reason, cause) -> {
@@ -129,7 +129,7 @@ final class TestMember {
                         config,
                         environment,
                         directory,
-                        new WalOptions(8 << 10, 4 << 10, options.cacheBytes(), options.force()),
+                        new WalOptions(8 << 10, 4 << 10, options.cacheBytes(), options.fsync()),
                         stateMachine,
                         founding),
                 real.wallClock(),
@@ -151,8 +151,8 @@ final class TestMember {
     }
 
     /** What it stores, which a test may change behind its back. */
-    StateMachineStorage engine() {
-        return engines.of(dir());
+    StateMachineStorage backend() {
+        return backends.of(dir());
     }
 
     DataDir dir() {
@@ -191,7 +191,7 @@ final class TestMember {
                 .setValue(ByteString.copyFromUtf8(value))
                 .setLease(leaseId)
                 .build();
-        return Answer.<PutResponse>persistently(callback -> get().kv().put(INTERNAL, request, callback))
+        return Response.<PutResponse>persistently(callback -> get().kv().put(INTERNAL, request, callback))
                 .getHeader()
                 .getRevision();
     }
@@ -213,7 +213,7 @@ final class TestMember {
                 .setKey(ByteString.copyFromUtf8(key))
                 .setSerializable(serializable)
                 .build();
-        RangeResponse response = Answer.persistently(callback -> get().kv().range(INTERNAL, request, callback));
+        RangeResponse response = Response.persistently(callback -> get().kv().range(INTERNAL, request, callback));
         try {
             return response.getKvsCount() == 0
                     ? null
@@ -226,18 +226,18 @@ final class TestMember {
     List<Member> members() {
         MemberListRequest request =
                 MemberListRequest.newBuilder().setLinearizable(true).build();
-        return Answer.<MemberListResponse>persistently(
+        return Response.<MemberListResponse>persistently(
                         callback -> get().cluster().memberList(INTERNAL, request, callback))
                 .getMembersList();
     }
 
     StatusResponse status() {
-        return Answer.of(
+        return Response.of(
                 callback -> get().maintenance().status(INTERNAL, StatusRequest.getDefaultInstance(), callback));
     }
 
     int hash() {
-        return Answer.<HashKVResponse>of(
+        return Response.<HashKVResponse>of(
                         callback -> get().maintenance().hashKv(INTERNAL, HashKVRequest.getDefaultInstance(), callback))
                 .getHash();
     }

@@ -16,15 +16,15 @@ import org.junit.jupiter.api.Test;
 
 class ClusterMembershipTest {
 
-    private final InMemoryStorage engine = new InMemoryStorage();
+    private final InMemoryStorage backend = new InMemoryStorage();
     private final WriteBatch batch = new WriteBatch();
     private final RowWriter rows = new BatchRows(batch);
 
     private ClusterMembership reopened(int knownFormat) throws StorageException {
-        engine.commit(batch);
+        backend.commit(batch);
         batch.clear();
         ClusterMembership members = new ClusterMembership(rows, knownFormat);
-        try (ReadView view = engine.openReadView()) {
+        try (ReadView view = backend.openReadView()) {
             members.load(view);
         }
         return members;
@@ -54,7 +54,7 @@ class ClusterMembershipTest {
     }
 
     private String row(String key) throws StorageException {
-        try (ReadView view = engine.openReadView()) {
+        try (ReadView view = backend.openReadView()) {
             byte[] row = view.get(Tables.CLUSTER, key.getBytes(StandardCharsets.US_ASCII));
             return new String(Objects.requireNonNull(row), StandardCharsets.US_ASCII);
         }

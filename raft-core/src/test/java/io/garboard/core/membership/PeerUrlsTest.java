@@ -10,7 +10,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class PeerUrlsTest {
 
     @Test
-    void theyAreSortedStrippedAndEachComesOnce() {
+    void urlsAreSortedStrippedAndDeduplicated() {
         assertThat(PeerUrls.parse(List.of(" http://b:2380", "http://a:2380 ", "http://b:2380")))
                 .containsExactly("http://a:2380", "http://b:2380");
     }
@@ -29,7 +29,7 @@ class PeerUrlsTest {
                 "unix://m1:2380",
                 "unixs://m1.sock",
             })
-    void aMemberCanBeReachedThere(String url) {
+    void validPeerUrlsAreAccepted(String url) {
         assertThat(PeerUrls.parse(List.of(url))).containsExactly(url);
     }
 
@@ -52,13 +52,13 @@ class PeerUrlsTest {
                 "unix://",
                 "://m1:2380",
             })
-    void noMemberCanBeReachedThere(String url) {
+    void invalidPeerUrlsAreRefused(String url) {
         assertThat(PeerUrls.parse(List.of(url))).isNull();
         assertThat(PeerUrls.parse(List.of("http://good:2380", url))).isNull();
     }
 
     @Test
-    void thereMustBeOne() {
+    void atLeastOneUrlIsRequired() {
         assertThat(PeerUrls.parse(List.of())).isNull();
     }
 }

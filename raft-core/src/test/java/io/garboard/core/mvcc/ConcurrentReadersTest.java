@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.metrics.DurationObserver;
+import io.garboard.core.storage.BackendCommitLoop;
 import io.garboard.core.storage.BufferLimits;
 import io.garboard.core.storage.BufferedStorage;
 import io.garboard.core.storage.ClosableStorage;
-import io.garboard.core.storage.EngineCommitLoop;
 import io.garboard.core.storage.InMemoryStorage;
 import io.garboard.core.storage.StorageFaultListener.Decision;
 import io.garboard.core.storage.Tables;
@@ -59,21 +59,21 @@ class ConcurrentReadersTest {
     private BufferedStorage writtenStorage;
 
     private MvccStore writtenStore;
-    private InMemoryStorage writtenEngine = new InMemoryStorage();
+    private InMemoryStorage writtenBackend = new InMemoryStorage();
     private int installs;
     private volatile boolean written;
 
     ConcurrentReadersTest() throws StorageException {
-        storage = storage(new ClosableStorage(writtenEngine));
+        storage = storage(new ClosableStorage(writtenBackend));
         store = new MvccStore(storage, new ModelLeases(java.util.Set.of()));
         writtenStorage = storage;
         writtenStore = store;
         expected.put(1L, Map.of());
     }
 
-    private static BufferedStorage storage(StateMachineStorage engine) throws StorageException {
-        EngineCommitLoop commits = new EngineCommitLoop(DurationObserver.NONE, (failure, attempts) -> Decision.STOP);
-        return new BufferedStorage(engine, new BufferLimits(60, 1 << 20, 2), commits);
+    private static BufferedStorage storage(StateMachineStorage backend) throws StorageException {
+        BackendCommitLoop commits = new BackendCommitLoop(DurationObserver.NONE, (failure, attempts) -> Decision.STOP);
+        return new BufferedStorage(backend, new BufferLimits(60, 1 << 20, 2), commits);
     }
 
     @Test
@@ -85,13 +85,13 @@ class ConcurrentReadersTest {
      * The engine they read from is replaced under them by one that is ahead: to them it is as if much was written at once.
      */
     @Test
-    void readers_get_the_state_of_their_revision_while_engines_are_exchanged() {
+    void readers_get_the_state_of_their_revision_while_backends_are_exchanged() {
         Seeds.forEach(3, "ConcurrentReadersTest", random -> new ConcurrentReadersTest().runInstalling(random));
     }
 
     private void runInstalling(SplittableRandom random) throws Exception {
-        writtenEngine = new InMemoryStorage();
-        writtenStorage = storage(writtenEngine);
+        writtenBackend = new InMemoryStorage();
+        writtenStorage = storage(writtenBackend);
         writtenStore = new MvccStore(writtenStorage, new ModelLeases(java.util.Set.of()));
         run(random);
         writtenStorage.close();
@@ -102,7 +102,7 @@ class ConcurrentReadersTest {
         writtenStorage.applied(++installs, 1);
         writtenStorage.flush().get();
         WriteBatch rows = new WriteBatch();
-        try (ReadView view = writtenEngine.openReadView()) {
+        try (ReadView view = writtenBackend.openReadView()) {
             for (Table table : Tables.ALL) {
                 try (RowCursor cursor = view.scan(table, new byte[0], null)) {
                     while (cursor.next()) {
@@ -117,7 +117,7 @@ class ConcurrentReadersTest {
         try (ReadView view = copy.openReadView()) {
             loaded = LoadedKeySpace.load(view, new ModelLeases(java.util.Set.of()));
         }
-        storage.replaceEngine(
+        storage.replaceBackend(
                 old -> {
                     old.close();
                     return new ClosableStorage(copy);

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.metrics.DurationObserver;
+import io.garboard.core.storage.BackendCommitLoop;
 import io.garboard.core.storage.BufferLimits;
 import io.garboard.core.storage.BufferedStorage;
-import io.garboard.core.storage.EngineCommitLoop;
 import io.garboard.core.storage.InMemoryStorage;
 import io.garboard.core.storage.StorageFaultListener.Decision;
 import io.garboard.etcd.rpc.Compare;
@@ -34,7 +34,7 @@ class EntryWorkTest {
     private final MvccStore store;
 
     EntryWorkTest() throws StorageException {
-        EngineCommitLoop commits = new EngineCommitLoop(DurationObserver.NONE, (failure, attempts) -> Decision.STOP);
+        BackendCommitLoop commits = new BackendCommitLoop(DurationObserver.NONE, (failure, attempts) -> Decision.STOP);
         storage = new BufferedStorage(new InMemoryStorage(), BufferLimits.DEFAULT, commits);
         store = new MvccStore(storage, new ModelLeases(Set.of()));
         store.beginBatch();
@@ -42,7 +42,7 @@ class EntryWorkTest {
             PutRequest put = put(i).clearIgnoreValue()
                     .setValue(ByteString.copyFrom(new byte[i == SHORT ? 100 : VALUE_BYTES]))
                     .build();
-            assertThat(store.put(put, MvccModel::header, AnswerBudget.ofNobody())
+            assertThat(store.put(put, MvccModel::header, ResponseBudget.ofUnusedResponse())
                             .isOk())
                     .isTrue();
         }
@@ -61,12 +61,12 @@ class EntryWorkTest {
     }
 
     private @Nullable EtcdError copy(int key) throws StorageException {
-        return store.put(put(key).build(), MvccModel::header, AnswerBudget.ofNobody())
+        return store.put(put(key).build(), MvccModel::header, ResponseBudget.ofUnusedResponse())
                 .error();
     }
 
     @Test
-    void an_entry_copies_so_much_and_no_more() throws Exception {
+    void bytesCopiedPerEntryAreBounded() throws Exception {
         store.beginEntry();
         int copied = 0;
         while (copy(7) == null) {
@@ -89,7 +89,7 @@ class EntryWorkTest {
         }
         store.beginEntry();
         long revision = store.appliedRevision();
-        assertThat(store.txn(txn.build(), MvccModel::header, AnswerBudget.ofNobody())
+        assertThat(store.txn(txn.build(), MvccModel::header, ResponseBudget.ofUnusedResponse())
                         .error())
                 .isEqualTo(EtcdError.TOO_MANY_REQUESTS);
         assertThat(store.appliedRevision()).isEqualTo(revision);
@@ -110,11 +110,11 @@ class EntryWorkTest {
             txn.addCompare(everything);
         }
         store.beginEntry();
-        assertThat(store.txn(txn.build(), MvccModel::header, AnswerBudget.ofNobody())
+        assertThat(store.txn(txn.build(), MvccModel::header, ResponseBudget.ofUnusedResponse())
                         .isOk())
                 .isTrue();
         long revision = store.appliedRevision();
-        assertThat(store.txn(txn.build(), MvccModel::header, AnswerBudget.ofNobody())
+        assertThat(store.txn(txn.build(), MvccModel::header, ResponseBudget.ofUnusedResponse())
                         .error())
                 .isEqualTo(EtcdError.TOO_MUCH_COMPARED);
         assertThat(store.appliedRevision()).isEqualTo(revision);
@@ -124,7 +124,7 @@ class EntryWorkTest {
                         .clearRangeEnd())
                 .addSuccess(txn.getSuccess(0))
                 .build();
-        assertThat(store.txn(guarded, MvccModel::header, AnswerBudget.ofNobody())
+        assertThat(store.txn(guarded, MvccModel::header, ResponseBudget.ofUnusedResponse())
                         .value()
                         .getSucceeded())
                 .as("another one of the same entry")

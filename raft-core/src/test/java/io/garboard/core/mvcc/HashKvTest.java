@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.garboard.core.backup.LatestRows;
 import io.garboard.core.metrics.DurationObserver;
 import io.garboard.core.row.RowDecryptor;
+import io.garboard.core.storage.BackendCommitLoop;
+import io.garboard.core.storage.BackendView;
 import io.garboard.core.storage.BufferLimits;
 import io.garboard.core.storage.BufferedStorage;
-import io.garboard.core.storage.EngineCommitLoop;
-import io.garboard.core.storage.EngineView;
 import io.garboard.core.storage.InMemoryStorage;
 import io.garboard.core.storage.StorageFaultListener.Decision;
 import io.garboard.etcd.rpc.DeleteRangeRequest;
@@ -44,7 +44,7 @@ class HashKvTest {
     private final MvccStore store;
 
     HashKvTest() throws StorageException {
-        EngineCommitLoop commits = new EngineCommitLoop(DurationObserver.NONE, (failure, attempts) -> Decision.STOP);
+        BackendCommitLoop commits = new BackendCommitLoop(DurationObserver.NONE, (failure, attempts) -> Decision.STOP);
         storage = new BufferedStorage(new InMemoryStorage(), new BufferLimits(20, 1 << 20, 2), commits);
         store = new MvccStore(storage, new LeaseRegistry() {
             @Override
@@ -131,7 +131,7 @@ class HashKvTest {
             assertThat(expected).isEqualTo(etcds);
         }
         storage.flush().get();
-        try (EngineView view = storage.openEngineView()) {
+        try (BackendView view = storage.openBackendView()) {
             assertThat(LoadedKeySpace.hash(
                             view.view(),
                             expected.compactRevision(),

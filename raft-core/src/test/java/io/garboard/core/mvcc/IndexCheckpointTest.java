@@ -7,10 +7,10 @@ import com.google.protobuf.ByteString;
 import io.garboard.core.metrics.DurationObserver;
 import io.garboard.core.row.KeyValueRow;
 import io.garboard.core.row.Revision;
+import io.garboard.core.storage.BackendCommitLoop;
 import io.garboard.core.storage.BufferLimits;
 import io.garboard.core.storage.BufferedStorage;
 import io.garboard.core.storage.ChecksummedStorage;
-import io.garboard.core.storage.EngineCommitLoop;
 import io.garboard.core.storage.InMemoryStorage;
 import io.garboard.core.storage.LocalRows;
 import io.garboard.core.storage.StorageFaultListener.Decision;
@@ -31,7 +31,7 @@ class IndexCheckpointTest {
 
     private static final int KEYS = 10_000;
 
-    private final InMemoryStorage engine = new InMemoryStorage();
+    private final InMemoryStorage backend = new InMemoryStorage();
     private BufferedStorage storage;
     private MvccStore store;
 
@@ -40,9 +40,9 @@ class IndexCheckpointTest {
     }
 
     private void open() throws StorageException {
-        StateMachineStorage engine = ChecksummedStorage.of(this.engine);
-        EngineCommitLoop commits = new EngineCommitLoop(DurationObserver.NONE, (failure, attempts) -> Decision.STOP);
-        storage = new BufferedStorage(engine, BufferLimits.DEFAULT, commits);
+        StateMachineStorage backend = ChecksummedStorage.of(this.backend);
+        BackendCommitLoop commits = new BackendCommitLoop(DurationObserver.NONE, (failure, attempts) -> Decision.STOP);
+        storage = new BufferedStorage(backend, BufferLimits.DEFAULT, commits);
         store = new MvccStore(storage, new ModelLeases(Set.of()));
     }
 
@@ -72,7 +72,7 @@ class IndexCheckpointTest {
 
     private List<byte[]> indexRows() throws StorageException {
         List<byte[]> keys = new ArrayList<>();
-        try (ReadView view = engine.openReadView();
+        try (ReadView view = backend.openReadView();
                 RowCursor rows = view.scan(Tables.META, "key_index".getBytes(US_ASCII), null)) {
             while (rows.next() && new String(rows.key(), US_ASCII).startsWith("key_index")) {
                 keys.add(rows.key());
@@ -89,9 +89,9 @@ class IndexCheckpointTest {
         assertThat(store.hasReadAllRows()).isFalse();
         assertThat(store.keys()).isEqualTo(KEYS + 1);
         assertThat(store.currentRevision()).isEqualTo(KEYS + 2);
-        store.pruneCheckpoint(engine, KEYS);
+        store.pruneCheckpoint(backend, KEYS);
         assertThat(indexRows()).hasSizeGreaterThan(2);
-        store.pruneCheckpoint(engine, 2 * KEYS);
+        store.pruneCheckpoint(backend, 2 * KEYS);
         assertThat(indexRows()).isEmpty();
     }
 
@@ -101,7 +101,7 @@ class IndexCheckpointTest {
         storage.close(store::storeIndex);
         WriteBatch batch = new WriteBatch();
         batch.delete(Tables.META, indexRows().get(2));
-        engine.commit(batch);
+        backend.commit(batch);
         open();
         assertThat(store.hasReadAllRows()).isTrue();
         assertThat(store.keys()).isEqualTo(KEYS + 1);
@@ -113,7 +113,7 @@ class IndexCheckpointTest {
         storage.close(store::storeIndex);
         WriteBatch batch = new WriteBatch();
         batch.put(Tables.META, indexRows().get(1), new byte[100]);
-        engine.commit(batch);
+        backend.commit(batch);
         open();
         assertThat(store.hasReadAllRows()).isTrue();
         assertThat(store.keys()).isEqualTo(KEYS + 1);
@@ -121,7 +121,7 @@ class IndexCheckpointTest {
 
     /** Which the tools that restore a state leave behind when they move it to a later revision. */
     @Test
-    void aRowOfNoKeyHasItsPlace() throws Exception {
+    void emptyKeyIsRestoredFromTheCheckpoint() throws Exception {
         put(new byte[0]);
         put(new byte[] {1});
         restart();
@@ -150,13 +150,13 @@ class IndexCheckpointTest {
         assertThat(store.hasReadAllRows()).isFalse();
         assertThat(store.currentRevision()).isEqualTo(2 * KEYS + 3);
 
-        LocalRows.deleteAllButCheckpoint(engine);
+        LocalRows.deleteAllButCheckpoint(backend);
         List<byte[]> before = indexRows();
         checkpoint();
         crash();
         assertThat(indexRows()).doesNotContainAnyElementsOf(before.subList(1, before.size()));
 
-        LocalRows.delete(engine);
+        LocalRows.delete(backend);
         assertThat(indexRows()).isEmpty();
     }
 
@@ -183,7 +183,7 @@ class IndexCheckpointTest {
             storage.close();
             WriteBatch batch = new WriteBatch();
             batch.put(Tables.META, indexRows().get(row), new byte[44]);
-            engine.commit(batch);
+            backend.commit(batch);
             open();
             assertThat(store.hasReadAllRows()).isTrue();
             checkpoint();
@@ -211,7 +211,7 @@ class IndexCheckpointTest {
         storage.close(store::storeIndex);
         WriteBatch batch = new WriteBatch();
         batch.delete(Tables.KEY, Revision.key(2, 0));
-        engine.commit(batch);
+        backend.commit(batch);
         open();
         assertThat(store.hasReadAllRows()).isTrue();
     }
@@ -228,7 +228,7 @@ class IndexCheckpointTest {
                 .isTrue();
         var unused = store.endBatch();
         crash();
-        try (ReadView view = ChecksummedStorage.of(engine).openReadView()) {
+        try (ReadView view = ChecksummedStorage.of(backend).openReadView()) {
             KeyIndex index =
                     LoadedKeySpace.load(view, new ModelLeases(Set.of())).index();
             assertThat(index.find(key).rowBytes()).isEqualTo(longer.length);
@@ -242,10 +242,10 @@ class IndexCheckpointTest {
         WriteBatch batch = new WriteBatch();
         batch.put(Tables.META, "key_index".getBytes(US_ASCII), new byte[] {1});
         batch.put(Tables.META, "key_index/0000".getBytes(US_ASCII), new byte[] {1});
-        ChecksummedStorage.of(engine).commit(batch);
+        ChecksummedStorage.of(backend).commit(batch);
         open();
         assertThat(store.keys()).isEqualTo(1);
-        LocalRows.deleteAllButCheckpoint(engine);
+        LocalRows.deleteAllButCheckpoint(backend);
         assertThat(indexRows()).isEmpty();
     }
 }

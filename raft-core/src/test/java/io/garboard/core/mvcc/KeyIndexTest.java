@@ -35,7 +35,7 @@ class KeyIndexTest {
     private void run(SplittableRandom random) {
         int keys = 1 << random.nextInt(2, 12);
         int deletions = random.nextInt(5, 60);
-        index.loaded(1, -1);
+        index.finishLoading(1, -1);
         for (int i = 0; i < OPERATIONS; i++) {
             if (random.nextInt(100) < deletions) {
                 delete(randomKey(random, keys));

@@ -377,8 +377,8 @@ final class MvccModel {
     }
 
     /** Enough for any answer. */
-    static AnswerBudget budget() {
-        return AnswerBudget.ofApplyLoop(new AnswerBudget.Pool(1L << 40));
+    static ResponseBudget budget() {
+        return ResponseBudget.ofApplyLoop(new ResponseBudget.Pool(1L << 40));
     }
 
     static ResponseHeader header(long revision) {

@@ -7,9 +7,9 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import io.garboard.core.metrics.DurationObserver;
 import io.garboard.core.service.KvService;
+import io.garboard.core.storage.BackendCommitLoop;
 import io.garboard.core.storage.BufferLimits;
 import io.garboard.core.storage.BufferedStorage;
-import io.garboard.core.storage.EngineCommitLoop;
 import io.garboard.core.storage.InMemoryStorage;
 import io.garboard.core.storage.RowReader;
 import io.garboard.core.storage.StorageFaultListener.Decision;
@@ -33,7 +33,7 @@ class MvccModelTest {
 
     private static final int STEPS = 1500;
 
-    private final InMemoryStorage engine = new InMemoryStorage();
+    private final InMemoryStorage backend = new InMemoryStorage();
     private final MvccModel model = new MvccModel();
     private ModelLeases leases = new ModelLeases(model.leases);
     private BufferedStorage storage;
@@ -45,12 +45,12 @@ class MvccModelTest {
     private int checkpointsLoaded;
 
     @Test
-    void answers_what_the_model_answers() {
+    void responsesMatchTheModel() {
         Seeds.forEach(8, "MvccModelTest", random -> new MvccModelTest().run(random));
     }
 
     @Test
-    void answers_the_same_after_starting_from_checkpoints() {
+    void responsesMatchTheModelAfterStartingFromCheckpoints() {
         Seeds.forEach(8, "MvccModelTest", random -> {
             MvccModelTest test = new MvccModelTest();
             test.checkpointRows = random.nextInt(4, 30);
@@ -64,8 +64,8 @@ class MvccModelTest {
     }
 
     private void open() throws StorageException {
-        EngineCommitLoop commits = new EngineCommitLoop(DurationObserver.NONE, (failure, attempts) -> Decision.STOP);
-        storage = new BufferedStorage(engine, new BufferLimits(50, 1 << 20, 2), commits);
+        BackendCommitLoop commits = new BackendCommitLoop(DurationObserver.NONE, (failure, attempts) -> Decision.STOP);
+        storage = new BufferedStorage(backend, new BufferLimits(50, 1 << 20, 2), commits);
         leases = new ModelLeases(model.leases);
         store = new MvccStore(storage, leases);
     }
@@ -109,7 +109,7 @@ class MvccModelTest {
                                 .build())
                         .getCount());
         storage.close();
-        assertThat(engine.openViews()).isZero();
+        assertThat(backend.openViews()).isZero();
     }
 
     private void batch(SplittableRandom random, RandomRequests requests, List<RevisionEvents> published)
@@ -194,7 +194,7 @@ class MvccModelTest {
     }
 
     private Result<? extends MessageLite> rangeIntoBuffer(RangeRequest request) throws StorageException {
-        TestAnswerBuffer buffer = new TestAnswerBuffer();
+        TestResponseBuffer buffer = new TestResponseBuffer();
         Result<io.garboard.etcd.wire.RangeResponse> result =
                 store.range(request, MvccModel::header, buffer, MvccModel.budget());
         if (!result.isOk()) {
@@ -295,14 +295,14 @@ class MvccModelTest {
         }
         boolean storesIndex = random.nextBoolean();
         boolean isCompacting = store.isCompacting();
-        storage.close(storesIndex ? store::storeIndex : engine -> {});
+        storage.close(storesIndex ? store::storeIndex : backend -> {});
         open();
         checkpointsLoaded += storesIndex || store.hasReadAllRows() ? 0 : 1;
         if (storesIndex && !isCompacting) {
             assertThat(store.hasReadAllRows()).isFalse();
         }
         if (random.nextBoolean()) {
-            store.pruneCheckpoint(engine, checkpointRows == 0 ? Integer.MAX_VALUE : checkpointRows);
+            store.pruneCheckpoint(backend, checkpointRows == 0 ? Integer.MAX_VALUE : checkpointRows);
         }
         assertThat(storage.applied().index()).isEqualTo(applied);
         assertThat(store.currentRevision()).isEqualTo(model.revision);

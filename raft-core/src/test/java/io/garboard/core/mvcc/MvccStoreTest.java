@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.metrics.DurationObserver;
+import io.garboard.core.storage.BackendCommitLoop;
 import io.garboard.core.storage.BufferLimits;
 import io.garboard.core.storage.BufferedStorage;
 import io.garboard.core.storage.CountedValues;
-import io.garboard.core.storage.EngineCommitLoop;
 import io.garboard.core.storage.InMemoryStorage;
 import io.garboard.core.storage.StorageFaultListener.Decision;
 import io.garboard.etcd.mvcc.KeyValue;
@@ -29,13 +29,13 @@ class MvccStoreTest {
 
     private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
 
-    private final CountedValues engine = new CountedValues(new InMemoryStorage());
+    private final CountedValues backend = new CountedValues(new InMemoryStorage());
     private final BufferedStorage storage;
     private final MvccStore store;
 
     MvccStoreTest() throws StorageException {
-        EngineCommitLoop commits = new EngineCommitLoop(DurationObserver.NONE, (failure, attempts) -> Decision.STOP);
-        storage = new BufferedStorage(engine, BufferLimits.DEFAULT, commits);
+        BackendCommitLoop commits = new BackendCommitLoop(DurationObserver.NONE, (failure, attempts) -> Decision.STOP);
+        storage = new BufferedStorage(backend, BufferLimits.DEFAULT, commits);
         store = new MvccStore(storage, new ModelLeases(Set.of(5L)));
     }
 
@@ -80,7 +80,7 @@ class MvccStoreTest {
 
     /** A compaction deletes at its own pace on each member, and nobody may take that for damage. */
     @Test
-    void what_a_compaction_has_deleted_by_now_makes_no_difference_to_members() throws Exception {
+    void comparableHashIsIndependentOfCompactionProgress() throws Exception {
         for (int i = 0; i < 20; i++) {
             putAlone("key" + i, "v");
         }
@@ -114,7 +114,7 @@ class MvccStoreTest {
                 .setKey(ByteString.copyFromUtf8("key"))
                 .setRangeEnd(ByteString.copyFromUtf8("kez"))
                 .build();
-        TestAnswerBuffer buffer = new TestAnswerBuffer();
+        TestResponseBuffer buffer = new TestResponseBuffer();
         RangeResponse rest =
                 store.range(all, MvccModel::header, buffer, MvccModel.budget()).value();
         assertThat(rest.getKvsCount()).isZero();
@@ -128,7 +128,7 @@ class MvccStoreTest {
         store.beginBatch();
         store.put(put("a", "1"), MvccModel::header, MvccModel.budget());
         store.endBatch();
-        TestAnswerBuffer buffer = new TestAnswerBuffer();
+        TestResponseBuffer buffer = new TestResponseBuffer();
         RangeRequest sorted = RangeRequest.newBuilder()
                 .setKey(ByteString.copyFromUtf8("a"))
                 .setRangeEnd(ByteString.copyFromUtf8("b"))
@@ -210,7 +210,7 @@ class MvccStoreTest {
     }
 
     @Test
-    void a_small_read_is_told_from_a_large_one() throws Exception {
+    void smallReadsAreDistinguishedFromLargeOnes() throws Exception {
         RangeRequest all =
                 RangeRequest.newBuilder().setKey(ZERO).setRangeEnd(ZERO).build();
         assertThat(store.isSmall(RangeRequest.newBuilder().setKey(ZERO).build()))
@@ -247,11 +247,11 @@ class MvccStoreTest {
         }
         storage.flush().get();
         store.hashCompactionsUpTo(-1);
-        int before = engine.gets() + engine.values();
+        int before = backend.gets() + backend.values();
 
         assertThat(compact(store.currentRevision()).isOk()).isTrue();
 
-        assertThat(engine.gets() + engine.values() - before).isEqualTo(30);
+        assertThat(backend.gets() + backend.values() - before).isEqualTo(30);
         assertThat(store.compactionHashes()).isEmpty();
     }
 }

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.garboard.core.metrics.DurationObserver;
 import io.garboard.core.row.Revision;
+import io.garboard.core.storage.BackendCommitLoop;
 import io.garboard.core.storage.BufferLimits;
 import io.garboard.core.storage.BufferedStorage;
-import io.garboard.core.storage.EngineCommitLoop;
 import io.garboard.core.storage.InMemoryStorage;
 import io.garboard.core.storage.StorageFaultListener.Decision;
 import io.garboard.etcd.rpc.DeleteRangeRequest;
@@ -24,13 +24,13 @@ class TxnEventsTest {
     private final BufferedStorage storage = new BufferedStorage(
             new InMemoryStorage(),
             new BufferLimits(50, 1 << 20, 2),
-            new EngineCommitLoop(DurationObserver.NONE, (failure, attempts) -> Decision.STOP));
+            new BackendCommitLoop(DurationObserver.NONE, (failure, attempts) -> Decision.STOP));
     private final MvccStore store = new MvccStore(storage, new ModelLeases(Set.of()));
 
     TxnEventsTest() throws StorageException {}
 
     @Test
-    void an_event_tells_the_row_from_before_its_transaction() throws Exception {
+    void prevKvIsTheRowFromBeforeTheTransaction() throws Exception {
         RevisionEvents first = txn(put("old")).get(0);
         List<RevisionEvents> changes = txn(put("new"), put("old"), deleteAll());
         assertThat(changes).hasSize(1);
@@ -47,7 +47,7 @@ class TxnEventsTest {
     }
 
     @Test
-    void a_put_that_creates_tells_no_earlier_row() throws Exception {
+    void creatingPutHasNoPrevKv() throws Exception {
         txn(put("old"));
         List<RevisionEvents> changes = txn(deleteAll(), put("old"));
         assertThat(changes.get(0).events()).extracting(Event::previous).containsExactly(new Revision(2, 0), null);

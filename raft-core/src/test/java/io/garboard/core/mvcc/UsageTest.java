@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.garboard.core.metrics.DurationObserver;
+import io.garboard.core.storage.BackendCommitLoop;
 import io.garboard.core.storage.BufferLimits;
 import io.garboard.core.storage.BufferedStorage;
 import io.garboard.core.storage.ChecksummedStorage;
 import io.garboard.core.storage.ClosableStorage;
-import io.garboard.core.storage.EngineCommitLoop;
 import io.garboard.core.storage.InMemoryStorage;
 import io.garboard.core.storage.LocalRows;
 import io.garboard.core.storage.RowReader;
@@ -34,12 +34,12 @@ class UsageTest {
     @Test
     void theFiguresFollowTheRows() {
         Seeds.forEach(20, "UsageTest", random -> {
-            InMemoryStorage engine = new InMemoryStorage();
+            InMemoryStorage backend = new InMemoryStorage();
             for (int life = 0; life < 6; life++) {
-                EngineCommitLoop commits =
-                        new EngineCommitLoop(DurationObserver.NONE, (failure, attempts) -> Decision.STOP);
+                BackendCommitLoop commits =
+                        new BackendCommitLoop(DurationObserver.NONE, (failure, attempts) -> Decision.STOP);
                 BufferedStorage storage = new BufferedStorage(
-                        VerifiedStorage.of(new ClosableStorage(engine)), BufferLimits.DEFAULT, commits);
+                        VerifiedStorage.of(new ClosableStorage(backend)), BufferLimits.DEFAULT, commits);
                 MvccStore store = new MvccStore(storage, new ModelLeases(Set.of()));
                 store.countLiveBytes(List.of(PREFIX));
                 check(storage, store);

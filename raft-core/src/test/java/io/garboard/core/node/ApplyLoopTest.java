@@ -62,7 +62,7 @@ class ApplyLoopTest {
     }
 
     @Test
-    void aFollowerNeverCatchesUpAndALaterTermDoesItAnew() {
+    void onlyALeaderCatchesUpAndMustDoSoInEachTerm() {
         state.leadership = new Leadership(4, 2, false);
         commit(1, 4);
         state.leadership = new Leadership(5, 1, true);

@@ -23,7 +23,7 @@ public final class CommittedEntries {
     private static Entry entry(long index, long term, List<Proposal> proposals) {
         int bytes = proposals.stream().mapToInt(ProposalGroup::sizeOf).sum();
         ProposalGroup group =
-                new ProposalGroup(EntryType.NORMAL, new ProposalGroup.Origin(1, 2, index), term, 0, bytes, proposals);
+                new ProposalGroup(EntryType.NORMAL, new ProposalGroup.GroupId(1, 2, index), term, 0, bytes, proposals);
         return new Entry(index, term, EntryType.NORMAL, group.encode());
     }
 }

@@ -59,7 +59,7 @@ class FirstElectionTest {
     }
 
     @Test
-    void withAMajorityItDoesNotWaitForLong() {
+    void startingMemberCampaignsEarlyOnceAMajorityIsReachable() {
         assertThat(ticksToElection(true, 1, NEVER))
                 .allMatch(ticks -> ticks >= 3)
                 .contains(3, 4, 5);
@@ -67,7 +67,7 @@ class FirstElectionTest {
     }
 
     @Test
-    void otherwiseItWaitsForAnElectionTimeout() {
+    void memberWaitsFullElectionTimeoutUnlessEarlyCampaignApplies() {
         assertThat(ticksToElection(true, NEVER, NEVER)).allMatch(ticks -> ticks >= ELECTION_TICKS);
         assertThat(ticksToElection(false, 1, NEVER)).allMatch(ticks -> ticks >= ELECTION_TICKS);
         assertThat(ticksToElection(true, 3, 1)).allMatch(ticks -> ticks > ELECTION_TICKS);

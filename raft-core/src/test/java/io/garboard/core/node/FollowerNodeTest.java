@@ -67,15 +67,15 @@ class FollowerNodeTest {
         TextState.Snapshot founded = new ScriptedNode(disk).state.latest();
         disk.killProcess();
         ScriptedNode restarted = new ScriptedNode(disk, founded);
-        assertThat(restarted.node.hasHistory()).isFalse();
+        assertThat(restarted.node.hasLeaderEntry()).isFalse();
 
         restarted.receive(ScriptedNode.append(2, 2, new LogPosition(1, 1), 1));
         restarted.settle();
-        assertThat(restarted.node.hasHistory()).isTrue();
+        assertThat(restarted.node.hasLeaderEntry()).isTrue();
     }
 
     @Test
-    void afterALostWalItVotesAsIfItHadTheLongestLog() throws IOException {
+    void memberThatLostItsWalVotesAsIfItHadTheLongestLog() throws IOException {
         TextState state = follower().state;
         disk.killProcess();
         new LostWal(

@@ -32,7 +32,7 @@ class ForwardedProposalsTest {
     }
 
     private static byte[] emptyGroup(long incarnation, long sequence) {
-        ProposalGroup.Origin origin = new ProposalGroup.Origin(2, incarnation, sequence);
+        ProposalGroup.GroupId origin = new ProposalGroup.GroupId(2, incarnation, sequence);
         return new ProposalGroup(EntryType.NORMAL, origin, 1, 0, 0, List.of()).encode();
     }
 
@@ -48,7 +48,7 @@ class ForwardedProposalsTest {
     private List<Long> take() {
         List<Long> sequences = new ArrayList<>();
         while (groups.hasNext(EntryType.NORMAL)) {
-            sequences.add(ProposalGroup.originOf(groups.next(EntryType.NORMAL)).sequence());
+            sequences.add(ProposalGroup.groupIdOf(groups.next(EntryType.NORMAL)).sequence());
         }
         return sequences;
     }
@@ -70,7 +70,7 @@ class ForwardedProposalsTest {
     }
 
     @Test
-    void whoNeverLedInThatTermSaysNothing() {
+    void memberThatDidNotLeadTheTermIgnoresProposals() {
         groups.receive(request(1, 5));
         lead();
         groups.receive(request(2, 6));
@@ -96,7 +96,7 @@ class ForwardedProposalsTest {
     }
 
     @Test
-    void withoutRoomItRefusesAndStaysByIt() {
+    void groupDroppedByFullLeaderIsNotAcceptedWhenResent() {
         lead();
         byte[] large = new byte[(int) LIMITS.uncommittedBytes()];
         byte[] header = emptyGroup(7, 5);

@@ -10,7 +10,7 @@ class ForwardingSimulationTest {
     private static final int STEPS = 3000;
 
     @Test
-    void whatIsProposedAnywhereIsAppliedAtMostOnce() {
+    void proposalsFromAnyMemberAreAppliedAtMostOnce() {
         Long only = Long.getLong("seed");
         long applied = 0;
         long forwarded = 0;

@@ -29,7 +29,7 @@ class ProposalGroupTest {
     void commandsComeOutAsTheyWentIn() {
         List<Proposal> proposals = new ArrayList<>();
         List<String> texts = List.of("", "a", "x".repeat(127), "y".repeat(128), "z".repeat(100_000));
-        ProposalGroup.Origin origin = new ProposalGroup.Origin(-1, Long.MIN_VALUE, 77);
+        ProposalGroup.GroupId origin = new ProposalGroup.GroupId(-1, Long.MIN_VALUE, 77);
         int size = 0;
         for (String text : texts) {
             Proposal proposal = new TextProposal(text);
@@ -39,7 +39,7 @@ class ProposalGroupTest {
         }
         byte[] payload = new ProposalGroup(EntryType.NORMAL, origin, 3, 0, size, proposals).encode();
         assertThat(payload).hasSize(ProposalGroup.HEADER_BYTES + size);
-        assertThat(ProposalGroup.originOf(payload)).isEqualTo(origin);
+        assertThat(ProposalGroup.groupIdOf(payload)).isEqualTo(origin);
         assertThat(decode(payload)).isEqualTo(texts);
         assertThat(decode(new byte[0])).isEmpty();
         assertThatThrownBy(() -> decode(Arrays.copyOf(payload, payload.length - 1)))
@@ -50,9 +50,9 @@ class ProposalGroupTest {
     void aFormatThatIsNotKnownIsRefused() {
         byte[] payload = ProposalGroup.encodeChange(new byte[] {1, 2});
         assertThat(ProposalGroup.changeIn(payload)).containsExactly(1, 2);
-        assertThat(ProposalGroup.originOf(payload)).isEqualTo(ProposalGroup.Origin.NOBODY);
+        assertThat(ProposalGroup.groupIdOf(payload)).isEqualTo(ProposalGroup.GroupId.NONE);
         payload[0] = 2;
-        assertThatThrownBy(() -> ProposalGroup.originOf(payload))
+        assertThatThrownBy(() -> ProposalGroup.groupIdOf(payload))
                 .hasMessageContaining("start the version that wrote it");
         assertThatThrownBy(() -> ProposalGroup.changeIn(new byte[3])).isInstanceOf(IllegalArgumentException.class);
     }
@@ -62,7 +62,7 @@ class ProposalGroupTest {
     private TextProposal add(long sequence, long term, long tick) {
         TextProposal proposal = new TextProposal(sequence + "@" + term);
         groups.add(new ProposalGroup(
-                EntryType.NORMAL, new ProposalGroup.Origin(1, 1, sequence), term, tick, 10, List.of(proposal)));
+                EntryType.NORMAL, new ProposalGroup.GroupId(1, 1, sequence), term, tick, 10, List.of(proposal)));
         return proposal;
     }
 
@@ -78,7 +78,7 @@ class ProposalGroupTest {
     }
 
     @Test
-    void aLaterGroupEndsThoseThatShouldHaveComeBefore() {
+    void commitOfLaterGroupMarksEarlierGroupsDropped() {
         TextProposal lost = add(5, 2, 0);
         TextProposal two = add(6, 2, 0);
         assertThat(groups.committed(EntryType.NORMAL, 6, 2)).containsExactly(two);
@@ -86,7 +86,7 @@ class ProposalGroupTest {
     }
 
     @Test
-    void anEntryOfALaterTermEndsThoseOfEarlierOnes() {
+    void entryOfLaterTermMarksGroupsOfEarlierTermsDropped() {
         TextProposal lost = add(5, 2, 0);
         TextProposal kept = add(6, 3, 0);
         groups.termCommitted(2);
@@ -116,9 +116,9 @@ class ProposalGroupTest {
 
     /** Changes and commands go into the log each in their own order. */
     @Test
-    void aCommittedCommandSaysNothingOfAChangeBeforeIt() {
+    void committedCommandLeavesEarlierMembershipChangePending() {
         TextProposal change = new TextProposal("change");
-        groups.add(new ProposalGroup(EntryType.CONFIG, new ProposalGroup.Origin(1, 1, 4), 2, 0, 10, List.of(change)));
+        groups.add(new ProposalGroup(EntryType.CONFIG, new ProposalGroup.GroupId(1, 1, 4), 2, 0, 10, List.of(change)));
         TextProposal command = add(5, 2, 0);
         assertThat(groups.committed(EntryType.NORMAL, 5, 2)).containsExactly(command);
         assertThat(change.outcome).isNotDone();
@@ -135,7 +135,7 @@ class ProposalGroupTest {
     }
 
     @Test
-    void whatWaitsTooLongIsGivenUp() {
+    void expiredProposalsFailWithTimeout() {
         TextProposal old = add(5, 2, 10);
         TextProposal young = add(6, 2, 20);
         TextProposal again = add(7, 2, 9);

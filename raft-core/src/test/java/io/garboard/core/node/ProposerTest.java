@@ -68,7 +68,7 @@ class ProposerTest {
     }
 
     @Test
-    void whatWasCancelledIsLeftOutOfItsEntry() {
+    void cancelledProposalIsOmittedFromItsEntry() {
         TextProposal first = offer("first");
         TextProposal cancelled = offerCancelled("cancelled");
         TextProposal last = offer("last");
@@ -91,7 +91,7 @@ class ProposerTest {
     }
 
     @Test
-    void whatWasCancelledGivesItsRoomInTheQueueBack() {
+    void cancelledProposalFreesItsQueueSpace() {
         for (int round = 0; round < 3; round++) {
             offerCancelled("x".repeat(QUEUED_BYTES));
             offerCancelled("y");

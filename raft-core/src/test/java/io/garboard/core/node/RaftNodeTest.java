@@ -97,7 +97,7 @@ class RaftNodeTest {
     }
 
     @Test
-    void whatWasAnsweredOutlivesCrashes() throws IOException {
+    void acknowledgedProposalsSurviveCrashes() throws IOException {
         SplittableRandom random = new SplittableRandom(Long.getLong("seed", 5));
         Snapshot snapshot = Snapshot.EMPTY;
         List<String> answered = new ArrayList<>();
@@ -127,7 +127,7 @@ class RaftNodeTest {
     }
 
     @Test
-    void whatWasCancelledIsNeverProposed() throws IOException {
+    void cancelledProposalIsNeverAppended() throws IOException {
         try (RaftNode node = fixture.start(state)) {
             long before = propose(node, "before").index();
             TextProposal cancelled = new TextProposal("cancelled");
@@ -265,7 +265,7 @@ class RaftNodeTest {
     // ---- reads, and the log's length ----
 
     @Test
-    void aReadAfterAnAnswerSeesIt() throws IOException {
+    void readSeesAcknowledgedWrite() throws IOException {
         try (RaftNode node = fixture.start(state)) {
             for (int i = 0; i < 100; i++) {
                 propose(node, "p" + i).index();

@@ -223,7 +223,7 @@ class RaftNodesTest {
     }
 
     @Test
-    void theLeadershipGoesToWhomItIsGiven() throws IOException {
+    void leadershipMovesToTheTransferTarget() throws IOException {
         startThree();
         write("a");
         while (true) {
@@ -241,7 +241,7 @@ class RaftNodesTest {
 
     /** The successor may lead from then on, and this member be the last to hear of it. */
     @Test
-    void whileTheLeadershipIsTransferredNothingIsCertain() throws IOException {
+    void leadershipIsUncertainDuringTransfer() throws IOException {
         startThree();
         write("a");
         Optional<EtcdError> outcome = Optional.of(EtcdError.NOT_LEADER);
@@ -305,7 +305,7 @@ class RaftNodesTest {
     }
 
     @Test
-    void theLeaderTellsHowTheOthersStand() throws IOException {
+    void leaderReportsFollowerProgress() throws IOException {
         startThree();
         write("a");
         await(CompletableFuture.runAsync(() -> {
@@ -342,7 +342,7 @@ class RaftNodesTest {
 
     /** An outcome for each proposal, however leaders come and go, and none applied twice. */
     @Test
-    void leadersThatChangeLoseNothingThatWasAnswered() throws IOException {
+    void leaderChangesLoseNoAcknowledgedWrite() throws IOException {
         startThree();
         write("a");
         List<TextProposal> proposals = new ArrayList<>();
@@ -383,7 +383,7 @@ class RaftNodesTest {
     }
 
     @Test
-    void whatIsProposedWithoutALeaderWaitsForOne() throws IOException {
+    void proposalWaitsUntilALeaderIsElected() throws IOException {
         start(1, Snapshot.EMPTY);
         TextProposal early = propose(node(1), "early");
         start(2, Snapshot.EMPTY);
@@ -446,7 +446,7 @@ class RaftNodesTest {
 
     /** Its state machine has no room any more, as with an engine on a full disk. */
     @Test
-    void aLeaderThatCannotApplyLeavesItToOthersAndComesBack() throws IOException {
+    void leaderThatCannotApplyYieldsLeadershipAndRecovers() throws IOException {
         startThree();
         long sick = write("a");
         state(sick).isFull = true;

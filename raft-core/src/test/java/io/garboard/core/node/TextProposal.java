@@ -64,7 +64,7 @@ final class TextProposal implements Proposal {
     }
 
     @Override
-    public boolean isUrgent() {
+    public boolean isVital() {
         return text.startsWith("!");
     }
 

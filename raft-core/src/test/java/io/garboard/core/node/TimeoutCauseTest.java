@@ -69,14 +69,14 @@ class TimeoutCauseTest {
     }
 
     @Test
-    void withoutALeaderItHasJustTakenTooLong() {
+    void timeoutWithoutLeaderHasNoSpecificCause() {
         pass(30);
         assertThat(of(10)).isEqualTo(EtcdError.TIMEOUT);
         assertThat(cause.ofUnsent(20 * TICK_NANOS, nowNanos)).isEqualTo(EtcdError.DEADLINE_EXCEEDED);
     }
 
     @Test
-    void whatWasAskedShortlyBeforeALeaderWasElectedMayBeLostWithTheOneBefore() {
+    void requestShortlyBeforeElectionTimesOutAsLeaderLost() {
         pass(50);
         leaderIs(2, 3);
         activeSince.put(2L, 1L);
@@ -89,7 +89,7 @@ class TimeoutCauseTest {
     }
 
     @Test
-    void theLineToTheLeaderWasDownMeanwhile() {
+    void followerDisconnectedFromLeaderReportsConnectionLost() {
         leaderIs(2, 3);
         pass(100);
         assertThat(of(90)).isEqualTo(EtcdError.TIMEOUT_CONNECTION_LOST);
@@ -99,7 +99,7 @@ class TimeoutCauseTest {
     }
 
     @Test
-    void aLeaderLooksAtItsLinesToAMajority() {
+    void leaderDisconnectedFromMajorityReportsConnectionLost() {
         lead();
         pass(100);
         assertThat(of(90)).isEqualTo(EtcdError.TIMEOUT_CONNECTION_LOST);

@@ -22,8 +22,8 @@ class LocalLinksTest {
     void start() throws IOException {
         one.start(handlerOne);
         two.start(handlerTwo);
-        one.members(List.of(new PeerAddress(2, List.of("local:2"))));
-        two.members(List.of(new PeerAddress(1, List.of("local:1"))));
+        one.setPeers(List.of(new PeerAddress(2, List.of("local:2"))));
+        two.setPeers(List.of(new PeerAddress(1, List.of("local:1"))));
     }
 
     private static Message message(long from, long to) {
@@ -47,7 +47,7 @@ class LocalLinksTest {
     }
 
     @Test
-    void aRemovedMemberIsTold() {
+    void removedMemberIsNotifiedOfItsRemoval() {
         handlerTwo.removedIds.add(1L);
         one.send(List.of(message(1, 2)));
         assertThat(handlerTwo.messages).isEmpty();

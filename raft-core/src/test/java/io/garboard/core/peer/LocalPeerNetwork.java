@@ -32,7 +32,7 @@ final class LocalPeerNetwork implements PeerNetwork {
     }
 
     @Override
-    public void members(List<PeerAddress> others) {
+    public void setPeers(List<PeerAddress> others) {
         Set<Long> ids = new HashSet<>();
         for (PeerAddress other : others) {
             if (other.memberId() == memberId || !ids.add(other.memberId())) {
@@ -80,14 +80,14 @@ final class LocalPeerNetwork implements PeerNetwork {
             callback.fail(PeerFailure.UNREACHABLE);
             return;
         }
-        target.called(memberId, request, new PeerCallback() {
+        target.handleRequest(memberId, request, new PeerCallback() {
             @Override
-            public void answer(PeerResponse response) {
+            public void pending(PeerResponse response) {
                 // The way back may have been cut meanwhile.
                 if (links.reach(to, memberId) == null) {
                     callback.fail(PeerFailure.CONNECTION_LOST);
                 } else {
-                    callback.answer(response);
+                    callback.pending(response);
                 }
             }
 
@@ -130,7 +130,7 @@ final class LocalPeerNetwork implements PeerNetwork {
             receiver.complete();
             return null;
         } catch (IOException e) {
-            receiver.broken(String.valueOf(e.getMessage()));
+            receiver.abort(String.valueOf(e.getMessage()));
             return String.valueOf(e.getMessage());
         }
     }

@@ -45,8 +45,8 @@ final class RecordedPeer implements PeerHandler {
     }
 
     @Override
-    public void called(long fromMemberId, PeerRequest request, PeerCallback callback) {
-        callback.answer(PeerResponse.newBuilder()
+    public void handleRequest(long fromMemberId, PeerRequest request, PeerCallback callback) {
+        callback.pending(PeerResponse.newBuilder()
                 .setVersion(PeerVersionResponse.newBuilder().setServer("3.7.0"))
                 .build());
     }
@@ -74,7 +74,7 @@ final class RecordedPeer implements PeerHandler {
             public void complete() {}
 
             @Override
-            public void broken(String reason) {}
+            public void abort(String reason) {}
         };
     }
 
@@ -89,7 +89,7 @@ final class RecordedPeer implements PeerHandler {
     }
 
     @Override
-    public boolean hasHistory() {
+    public boolean hasLeaderEntry() {
         return true;
     }
 
@@ -99,7 +99,7 @@ final class RecordedPeer implements PeerHandler {
     }
 
     @Override
-    public void lostHistory(long byMemberId) {
+    public void reportDataLost(long byMemberId) {
         throw new AssertionError("not refused by " + byMemberId);
     }
 

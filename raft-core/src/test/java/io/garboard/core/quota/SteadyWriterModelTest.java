@@ -91,7 +91,7 @@ class SteadyWriterModelTest {
     }
 
     @Test
-    void nobodyIsNamedWhenCompactionStops() {
+    void noOffenderIsNamedWhenCompactionStops() {
         Cluster cluster = new Cluster(Cause.QUOTA, 60, false);
         while (cluster.refusedUpdates == 0) {
             cluster.interval(0, 0);

@@ -142,7 +142,7 @@ final class CoreDriver {
         log.reset(snapshot.index(), snapshot.term());
         installing = null;
         installs++;
-        core.installed();
+        core.snapshotInstalled();
         pump();
     }
 

@@ -110,7 +110,7 @@ final class CoreSimulation {
             CoreDriver member = anyMember();
             member.compact(random.nextInt(member.applied.size() + 1));
         } else if (dice < 989) {
-            anyMember().core().unreachable(1 + random.nextInt(IDS));
+            anyMember().core().reportUnreachable(1 + random.nextInt(IDS));
         } else if (!network.isEmpty()) {
             network.remove(random.nextInt(network.size()));
         }
@@ -365,7 +365,7 @@ final class CoreSimulation {
         cutLinks.clear();
         // Whoever was started anew has broken the lines to it.
         for (CoreDriver member : members.values()) {
-            members.keySet().forEach(member.core()::unreachable);
+            members.keySet().forEach(member.core()::reportUnreachable);
         }
         for (int round = 0; round < 400; round++) {
             settle();

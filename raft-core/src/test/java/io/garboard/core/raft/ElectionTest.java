@@ -73,7 +73,7 @@ class ElectionTest {
     }
 
     @Test
-    void withoutMembershipNobodyStands() {
+    void nodeWithoutMembershipNeverCampaigns() {
         CoreDriver member = new CoreDriver(
                 RaftConfig.of(1, 10, true), Membership.EMPTY, new MemoryLog(), new SplittableRandom(1), sent::add);
         for (int i = 0; i < 100; i++) {
@@ -116,11 +116,11 @@ class ElectionTest {
     }
 
     @Test
-    void aVoteLeavesOnlyAfterItIsWrittenDown() {
+    void voteIsSentOnlyAfterItIsPersisted() {
         RaftCore core = memberOfThree(inTerm(4, 0)).core();
         core.step(new VoteRequest(2, 1, 5, false, 0, 0, false));
         Ready ready = core.ready(1);
-        assertThat(ready.mustForce()).isTrue();
+        assertThat(ready.mustSync()).isTrue();
         assertThat(ready.hardState()).isEqualTo(new HardState(5, 2, 0));
         assertThat(ready.messages()).isEmpty();
         assertThat(ready.messagesAfterPersist()).hasSize(1);
@@ -128,7 +128,7 @@ class ElectionTest {
 
     /** Its disk has lost the entries 3 and 4; a majority may have counted on them. */
     @Test
-    void whoHasLostEntriesVotesAsIfItHadThem() {
+    void memberWithLostEntriesVotesAsIfItHadThem() {
         CoreDriver member = memberOfThree(entriesLost());
         member.step(new VoteRequest(2, 1, 4, false, 3, 2, false));
         assertThat(sent).containsExactly(new VoteResponse(1, 2, 4, false, false));
@@ -145,7 +145,7 @@ class ElectionTest {
 
     /** If a majority had had them, one of these would not have voted for a log without them. */
     @Test
-    void whoHasLostEntriesNeedsSoManyVotesThatNobodyElseCanHaveThem() {
+    void candidateWithLostEntriesNeedsEnoughVotesToRuleOutOtherCopies() {
         assertThat(List.of(2L, 3L, 4L, 5L, 7L).stream().map(ElectionTest::votesNeededAfterALoss))
                 .containsExactly(2, 3, 3, 4, 5);
     }
@@ -163,7 +163,7 @@ class ElectionTest {
     }
 
     @Test
-    void ofThreeItNeedsEveryVote() {
+    void candidateWithLostEntriesNeedsAllThreeVotes() {
         CoreDriver member = memberOfThree(entriesLost());
         tickUntilSent(member);
         assertThat(sent)
@@ -185,7 +185,7 @@ class ElectionTest {
 
     /** Nobody is left who could say whether they were committed, or it is not certain who was to be asked. */
     @Test
-    void whoHasLostEntriesDoesNotStandIfItCannotAskEverybody() {
+    void memberWithLostEntriesDoesNotCampaignAloneOrDuringMembershipChange() {
         CoreDriver alone = new CoreDriver(
                 RaftConfig.of(1, 10, true), Membership.ofVoters(1L), entriesLost(), new SplittableRandom(1), sent::add);
         MemoryLog changing = entriesLost();
@@ -238,7 +238,7 @@ class ElectionTest {
     }
 
     @Test
-    void whoHearsALeaderHelpsNobodyToReplaceIt() {
+    void followerWithLiveLeaderIgnoresVoteRequestsExceptForTransfer() {
         CoreDriver member = memberOfThree(inTerm(4, 0));
         member.step(new HeartbeatRequest(3, 1, 4, 0, 0));
         sent.clear();
@@ -251,7 +251,7 @@ class ElectionTest {
     }
 
     @Test
-    void aMemberThatWasCutOffDisturbsNobodyWhenItComesBack() {
+    void rejoiningPartitionedMemberDoesNotDisruptTheLeader() {
         CoreCluster cluster = CoreCluster.ofVoters(3);
         cluster.elect(1);
         cluster.cutOff(3);
@@ -275,7 +275,7 @@ class ElectionTest {
     }
 
     @Test
-    void aDeposedLeaderLearnsItFromTheAnswerAndFollows() {
+    void deposedLeaderStepsDownOnHigherTermResponse() {
         CoreCluster cluster = CoreCluster.ofVoters(3);
         cluster.elect(1);
         cluster.cutOff(1);
@@ -309,7 +309,7 @@ class ElectionTest {
     }
 
     @Test
-    void aSplitVoteIsDecidedByLot() {
+    void splitVoteIsResolvedByRandomizedTimeouts() {
         CoreCluster cluster = CoreCluster.ofVoters(4);
         cluster.timeOut(1);
         cluster.timeOut(2);
@@ -325,7 +325,7 @@ class ElectionTest {
     }
 
     @Test
-    void whoShouldNotLeadTransfersToOneAfterTheOtherUntilSomebodyTakesIt() {
+    void leadershipIsTransferredUntilItReachesAMemberThatDoesNotAvoidIt() {
         CoreCluster cluster = CoreCluster.ofVoters(4);
         cluster.elect(1);
         for (long id = 1; id <= 3; id++) {
@@ -338,7 +338,7 @@ class ElectionTest {
     }
 
     @Test
-    void whoShouldNotLeadStandsOnlyIfNobodyElseIsElected() {
+    void memberAvoidingLeadershipCampaignsOnlyIfNoOtherIsElected() {
         CoreCluster cluster = CoreCluster.ofVoters(3);
         cluster.elect(1);
         cluster.member(2).core().avoidLeading(true);

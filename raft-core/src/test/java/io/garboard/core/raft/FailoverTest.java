@@ -21,7 +21,7 @@ class FailoverTest {
     }
 
     private void seesExit(long id) {
-        core(id).exited(1);
+        core(id).reportPeerExited(1);
         cluster.member(id).pump();
     }
 
@@ -57,7 +57,7 @@ class FailoverTest {
     }
 
     @Test
-    void oneConfusedMemberDeposesNobody() {
+    void falseLeaderExitSeenByOneFollowerDoesNotDeposeTheLeader() {
         long term = core(1).term();
         seesExit(2);
         cluster.deliverAll();

@@ -71,7 +71,7 @@ class MembershipChangeTest {
      * Who is removed stops soon after it hears of it: if the others could forget it, they would wait for its vote for ever.
      */
     @Test
-    void thatAChangeIsCommittedIsOnDiskBeforeAnybodyHearsOfIt() {
+    void commitOfMembershipChangeIsPersistedBeforeItIsAnnounced() {
         for (EntryType type : EntryType.values()) {
             CoreCluster cluster = CoreCluster.ofVoters(2);
             cluster.elect(1);
@@ -84,7 +84,7 @@ class MembershipChangeTest {
             boolean changes = type == EntryType.CONFIG;
             assertThat(ready.hardState()).isNotNull();
             assertThat(ready.hardState().commitIndex()).isEqualTo(index);
-            assertThat(ready.mustForce()).isEqualTo(changes);
+            assertThat(ready.mustSync()).isEqualTo(changes);
             assertThat(changes ? ready.messages() : ready.messagesAfterPersist())
                     .isEmpty();
             assertThat(changes ? ready.messagesAfterPersist() : ready.messages())
@@ -125,7 +125,7 @@ class MembershipChangeTest {
     }
 
     @Test
-    void aLeaderThatIsRemovedGoesWhenTheOthersKnowIt() {
+    void removedLeaderStepsDownOnceFollowersKnowOfTheRemoval() {
         CoreCluster cluster = CoreCluster.ofVoters(3);
         cluster.elect(1);
         cluster.member(1).proposeConfig(Membership.ofVoters(2L, 3L));
@@ -164,7 +164,7 @@ class MembershipChangeTest {
 
     /** The thesis, section 4.2.3: a removed server that does not know it must not depose leaders with its higher terms. */
     @Test
-    void aRemovedMemberThatDoesNotKnowItDisturbsNobody() {
+    void memberUnawareOfItsRemovalDoesNotDisruptTheLeader() {
         for (boolean preVote : new boolean[] {true, false}) {
             CoreCluster cluster = new CoreCluster(preVote);
             Membership three = Membership.ofVoters(1L, 2L, 3L);
@@ -218,7 +218,7 @@ class MembershipChangeTest {
     }
 
     @Test
-    void aMemberCannotBeBoth() {
+    void memberCannotBeBothVoterAndLearner() {
         assertThatThrownBy(() -> new Membership(List.of(1L, 2L), List.of(2L)))
                 .isInstanceOf(IllegalArgumentException.class);
         assertThat(new Membership(List.of(3L, 1L, 1L), List.of())).isEqualTo(Membership.ofVoters(1L, 3L));

@@ -133,7 +133,7 @@ class ReadIndexTest {
     }
 
     @Test
-    void aSoleVoterNeedsNobody() {
+    void soleVoterConfirmsReadsAlone() {
         CoreCluster cluster = CoreCluster.ofVoters(1);
         cluster.member(1).tick();
         cluster.member(1).readIndex(3);

@@ -69,7 +69,7 @@ class ReplicationTest {
     }
 
     @Test
-    void entriesTravelWhileTheLeadersDiskWorksAndTheAnswerWaitsForTheFollowers() {
+    void leaderSendsBeforeItsFsyncAndFollowerRespondsAfterItsOwn() {
         CoreCluster cluster = CoreCluster.ofVoters(3);
         cluster.elect(1);
         RaftCore leader = cluster.member(1).core();
@@ -86,7 +86,7 @@ class ReplicationTest {
     }
 
     @Test
-    void theNewsOfACommitAloneIsNotAnswered() {
+    void commitNotificationGetsNoResponse() {
         CoreCluster cluster = CoreCluster.ofVoters(3);
         cluster.elect(1);
         int before = cluster.seen().size();
@@ -105,7 +105,7 @@ class ReplicationTest {
     }
 
     @Test
-    void theNewsOfACommitCountsOnlyForWhoHasThatVeryEntry() {
+    void commitNotificationAppliesOnlyToFollowerWithMatchingEntry() {
         CoreDriver member = follower(1, 1, 1);
         member.step(new CommitNotice(2, 1, 2, 4, 2));
         assertThat(member.core().commitIndex()).isZero();
@@ -131,7 +131,7 @@ class ReplicationTest {
 
     /** It is started anew with less than it had acknowledged, and nothing is proposed that would tell the leader. */
     @Test
-    void whatAFollowerHasLostIsSentAgain() {
+    void entriesLostByFollowerAreResent() {
         CoreCluster cluster = CoreCluster.ofVoters(3);
         cluster.elect(1);
         for (int i = 0; i < 5; i++) {
@@ -141,7 +141,7 @@ class ReplicationTest {
         MemoryLog left = MemoryLog.ofTerms(1, 1);
         left.setHardState(new HardState(1, 1, 1));
         cluster.add(2, THREE, left);
-        cluster.member(1).core().unreachable(2);
+        cluster.member(1).core().reportUnreachable(2);
         cluster.tickAll(3);
         assertThat(cluster.member(2).log().terms()).hasSize(6);
         assertThat(cluster.member(2).core().lacksEntries()).isFalse();
@@ -163,7 +163,7 @@ class ReplicationTest {
     }
 
     @Test
-    void aLostNewsOfACommitIsMadeUpForByAHeartbeat() {
+    void heartbeatReplacesLostCommitNotification() {
         CoreCluster cluster = CoreCluster.ofVoters(3);
         cluster.elect(1);
         cluster.member(1).propose("a");
@@ -174,7 +174,7 @@ class ReplicationTest {
     }
 
     @Test
-    void whatIsWrittenInOneStepIsAcknowledgedOnce() {
+    void consecutiveAppendsInOneReadyShareAnAcknowledgement() {
         RaftCore core = follower().core();
         core.step(new AppendRequest(2, 1, 1, 0, 0, List.of(entry(1, 1)), 0));
         core.step(new AppendRequest(2, 1, 1, 1, 1, List.of(entry(2, 1), entry(3, 1)), 0));
@@ -311,7 +311,7 @@ class ReplicationTest {
     }
 
     @Test
-    void noMoreThanTheAgreedNumberOfMessagesIsOnTheWay() {
+    void inFlightAppendsAreBounded() {
         CoreCluster cluster = CoreCluster.ofVoters(2);
         cluster.elect(1);
         cluster.cutOff(2);

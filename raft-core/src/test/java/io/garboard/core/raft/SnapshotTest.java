@@ -62,7 +62,7 @@ class SnapshotTest {
     }
 
     @Test
-    void theMemberSaysThatItHasInstalledItAndGetsTheRest() {
+    void followerAcknowledgesInstallAndReceivesRemainingEntries() {
         fallBehind();
         cluster.tickAll(3);
         here(10);
@@ -76,10 +76,10 @@ class SnapshotTest {
 
     /** Building an engine from a snapshot takes long; the leader must not take the silence for a loss. */
     @Test
-    void whatTheMemberSaysGetsLostAndTheLeaderAsks() {
+    void followerCatchesUpAfterLostInstallAcknowledgement() {
         fallBehind();
         cluster.tickAll(3);
-        lagging.core().takesSnapshot(true);
+        lagging.core().setReceivingSnapshot(true);
         leader.core().snapshotSent(3, true);
         cluster.tickAll(20);
         assertThat(stateOfLagging()).isEqualTo(State.SNAPSHOT);
@@ -93,14 +93,14 @@ class SnapshotTest {
 
     /** Its disk was full, the engine took no row, or it was started again: nothing tells the leader but its answers. */
     @Test
-    void whatTheMemberCannotMakeAnythingOfIsSentAgainSoon() {
+    void snapshotIsResentSoonAfterFailedInstall() {
         fallBehind();
         cluster.tickAll(3);
-        lagging.core().takesSnapshot(true);
+        lagging.core().setReceivingSnapshot(true);
         leader.core().snapshotSent(3, true);
         cluster.tickAll(20);
         assertThat(leader.needSnapshot).hasSize(1);
-        lagging.core().takesSnapshot(false);
+        lagging.core().setReceivingSnapshot(false);
         cluster.tickAll(4);
         assertThat(leader.needSnapshot).hasSize(2);
     }
@@ -109,7 +109,7 @@ class SnapshotTest {
     @Test
     void aMemberThatIsBusyWithASnapshotGetsNoOther() {
         fallBehind();
-        lagging.core().takesSnapshot(true);
+        lagging.core().setReceivingSnapshot(true);
         cluster.tickAll(20);
         assertThat(leader.needSnapshot).isEmpty();
         assertThat(stateOfLagging()).isEqualTo(State.SNAPSHOT);
@@ -121,18 +121,18 @@ class SnapshotTest {
     }
 
     @Test
-    void aFormerLeadersSnapshotThatComesToNothingIsFollowedByOne() {
+    void failedSnapshotFromFormerLeaderTriggersANewOne() {
         fallBehind();
-        lagging.core().takesSnapshot(true);
+        lagging.core().setReceivingSnapshot(true);
         cluster.tickAll(20);
-        lagging.core().takesSnapshot(false);
+        lagging.core().setReceivingSnapshot(false);
         cluster.tickAll(4);
         assertThat(leader.needSnapshot).containsExactly(3L);
     }
 
     /** It had it installed, and crashed before it could say so: now it refuses a second one, and there is no other. */
     @Test
-    void aMemberThatRefusesWhatItHasAlreadyIsAskedAndGoesOn() {
+    void followerThatDeclinesRedundantSnapshotIsProbedAndCatchesUp() {
         fallBehind();
         cluster.tickAll(3);
         here(10);
@@ -145,30 +145,30 @@ class SnapshotTest {
     }
 
     @Test
-    void aFailureOrABrokenLineLeadsToAnother() {
+    void failedTransferOrBrokenConnectionTriggersAnotherSnapshot() {
         fallBehind();
         cluster.tickAll(3);
         leader.core().snapshotSent(3, false);
         cluster.tickAll(2);
         assertThat(leader.needSnapshot).hasSize(2);
         leader.core().snapshotSent(3, true);
-        leader.core().unreachable(3);
+        leader.core().reportUnreachable(3);
         cluster.tickAll(2);
         assertThat(leader.needSnapshot).hasSize(3);
     }
 
     @Test
-    void aMemberThatIsAwayGetsNone() {
+    void unreachableMemberGetsNoSnapshot() {
         fallBehind();
         cluster.cutOff(3);
         cluster.tickAll(3 * CoreCluster.ELECTION_TICKS);
-        leader.core().unreachable(3);
+        leader.core().reportUnreachable(3);
         cluster.tickAll(5);
         assertThat(leader.needSnapshot).isEmpty();
     }
 
     @Test
-    void whileItInstallsItNeitherAppendsNorStands() {
+    void installingFollowerNeitherAppendsNorCampaigns() {
         fallBehind();
         cluster.tickAll(3);
         here(10);
@@ -200,7 +200,7 @@ class SnapshotTest {
 
     /** A tail that nobody else has is gone with the log. */
     @Test
-    void aTailThatDisagreesGoes() {
+    void installDiscardsConflictingLogTail() {
         cluster.elect(3);
         cluster.cutOff(3);
         for (int i = 0; i < 20; i++) {

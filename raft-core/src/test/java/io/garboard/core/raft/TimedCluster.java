@@ -159,7 +159,7 @@ final class TimedCluster {
             List<Ready> batch = List.copyOf(nextBatch);
             nextBatch.clear();
             syncing = true;
-            after(batch.stream().anyMatch(Ready::mustForce) ? fsyncMillis.applyAsLong(core.id()) : 0, () -> {
+            after(batch.stream().anyMatch(Ready::mustSync) ? fsyncMillis.applyAsLong(core.id()) : 0, () -> {
                 syncing = false;
                 for (Ready ready : batch) {
                     log.append(ready.entries());

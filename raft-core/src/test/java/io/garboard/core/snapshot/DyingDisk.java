@@ -1,6 +1,6 @@
 package io.garboard.core.snapshot;
 
-import io.garboard.core.datadir.MemoryEngines;
+import io.garboard.core.datadir.MemoryBackends;
 import io.garboard.core.wal.Disk;
 import io.garboard.core.wal.DiskFile;
 import java.io.Closeable;
@@ -12,11 +12,11 @@ import java.util.List;
 public final class DyingDisk implements Disk {
 
     private final Disk disk;
-    private final MemoryEngines site;
+    private final MemoryBackends site;
 
     public long usableBytes = Long.MAX_VALUE;
 
-    public DyingDisk(Disk disk, MemoryEngines site) {
+    public DyingDisk(Disk disk, MemoryBackends site) {
         this.disk = disk;
         this.site = site;
     }
@@ -67,9 +67,9 @@ public final class DyingDisk implements Disk {
     }
 
     @Override
-    public void forceDirectory(Path directory) throws IOException {
+    public void fsyncDirectory(Path directory) throws IOException {
         site.change();
-        disk.forceDirectory(directory);
+        disk.fsyncDirectory(directory);
     }
 
     @Override

@@ -37,7 +37,7 @@ class IncomingFilesTest {
     }
 
     @Test
-    void whatTheStateIncludesIsDeletedAtStart() throws IOException {
+    void obsoletePartialSnapshotIsDeletedAtStart() throws IOException {
         partOf(20);
         String ahead = partOf(21);
         IncomingFiles files = files();
@@ -47,7 +47,7 @@ class IncomingFilesTest {
     }
 
     @Test
-    void whatIsAheadIsDeletedOnceTheStateHasCaughtUp() throws IOException {
+    void newerPartialSnapshotIsDeletedOnceTheStateCatchesUp() throws IOException {
         partOf(21);
         IncomingFiles files = files();
         files.deleteLeftOvers(20);
@@ -65,7 +65,7 @@ class IncomingFilesTest {
     }
 
     @Test
-    void whatIsTakenUpAgainIsNotTouched() throws IOException {
+    void reopenedPartialSnapshotIsNotDeleted() throws IOException {
         String name = partOf(3);
         IncomingFiles files = files();
         assertThat(files.open(files.file(header(3)), 1000)).isZero();

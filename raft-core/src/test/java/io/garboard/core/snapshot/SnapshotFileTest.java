@@ -77,7 +77,7 @@ class SnapshotFileTest {
             at += length;
         }
         if (!blocks.isComplete() || !decoder.isComplete() || !blocks.counts().equals(decoder.counts())) {
-            throw new SnapshotDamagedException("not whole");
+            throw new CorruptSnapshotException("not whole");
         }
         assertThat(blocks.metadata()).isEqualTo(METADATA);
         assertThat(blocks.verifiedBytes()).isEqualTo(file.length);
@@ -85,7 +85,7 @@ class SnapshotFileTest {
     }
 
     @Test
-    void whatIsWrittenIsReadBackHoweverItIsCut() throws Exception {
+    void snapshotRoundTripsHoweverItIsChunked() throws Exception {
         for (long seed = 1; seed <= (Boolean.getBoolean("thorough") ? 30 : 10); seed++) {
             SplittableRandom random = new SplittableRandom(seed);
             List<String> expected = new ArrayList<>();
@@ -105,18 +105,18 @@ class SnapshotFileTest {
             damaged[at] ^= (byte) (1 << (at % 8));
             assertThatThrownBy(() -> read(damaged, new SplittableRandom(1), 1000))
                     .as("byte " + at)
-                    .isInstanceOf(SnapshotDamagedException.class);
+                    .isInstanceOf(CorruptSnapshotException.class);
         }
     }
 
     @Test
-    void aFileThatEndsTooSoonOrGoesOnIsNotWhole() throws Exception {
+    void truncatedFileOrTrailingBytesAreDetected() throws Exception {
         byte[] file = write(new ArrayList<>(), new SplittableRandom(2), 3, 30);
         for (int length = 0; length < file.length; length += STRIDE) {
             byte[] cut = Arrays.copyOf(file, length);
             assertThatThrownBy(() -> read(cut, new SplittableRandom(1), 1000))
                     .as("length " + length)
-                    .isInstanceOf(SnapshotDamagedException.class);
+                    .isInstanceOf(CorruptSnapshotException.class);
         }
         assertThatThrownBy(() -> read(Arrays.copyOf(file, file.length + 1), new SplittableRandom(1), 1000))
                 .hasMessageContaining("has data after its trailer");
@@ -134,7 +134,7 @@ class SnapshotFileTest {
             }
             assertThatThrownBy(() -> read(rubbish, random, 300))
                     .as("seed " + seed)
-                    .isInstanceOf(SnapshotDamagedException.class);
+                    .isInstanceOf(CorruptSnapshotException.class);
         }
     }
 
@@ -168,7 +168,7 @@ class SnapshotFileTest {
     }
 
     @Test
-    void afterABreakReadingGoesOnBehindTheLastWholeBlock() throws Exception {
+    void interruptedReadResumesAfterTheLastCompleteBlock() throws Exception {
         for (long seed = 1; seed <= (Boolean.getBoolean("thorough") ? 20 : 2); seed++) {
             SplittableRandom random = new SplittableRandom(seed);
             List<String> expected = new ArrayList<>();
@@ -184,7 +184,7 @@ class SnapshotFileTest {
                 }
                 try {
                     blocks.accept(ByteBuffer.wrap(piece));
-                } catch (SnapshotDamagedException e) {
+                } catch (CorruptSnapshotException e) {
                     assertThat(flipped).isTrue();
                 }
                 blocks.rewindToVerified();

@@ -33,16 +33,16 @@ class BufferedStorageTest {
 
     private static final int STEPPED_FROZEN_MAX = 2;
 
-    private final InMemoryStorage engine = new InMemoryStorage();
+    private final InMemoryStorage backend = new InMemoryStorage();
     private final List<StorageException> faults = new ArrayList<>();
     private Decision decision = Decision.STOP;
 
     private BufferedStorage open(BufferLimits limits) throws StorageException {
-        return open(engine, limits);
+        return open(backend, limits);
     }
 
     private BufferedStorage open(StateMachineStorage over, BufferLimits limits) throws StorageException {
-        return new BufferedStorage(over, limits, new EngineCommitLoop(DurationObserver.NONE, (failure, attempts) -> {
+        return new BufferedStorage(over, limits, new BackendCommitLoop(DurationObserver.NONE, (failure, attempts) -> {
             faults.add(failure);
             return decision;
         }));
@@ -84,7 +84,7 @@ class BufferedStorageTest {
             }
         }
         storage.close();
-        assertThat(engine.openViews()).isZero();
+        assertThat(backend.openViews()).isZero();
     }
 
     private static void check(
@@ -112,8 +112,8 @@ class BufferedStorageTest {
     }
 
     @Test
-    void a_scan_reads_the_engines_values_only_when_they_are_asked_for() throws Exception {
-        CountedValues counted = new CountedValues(engine);
+    void a_scan_reads_the_backends_values_only_when_they_are_asked_for() throws Exception {
+        CountedValues counted = new CountedValues(backend);
         BufferedStorage storage = open(counted, new BufferLimits(1000, 1 << 20, 2));
         for (int i = 1; i <= 10; i++) {
             storage.put(Tables.KEY, number(i), number(-i));
@@ -205,7 +205,7 @@ class BufferedStorageTest {
     }
 
     @Test
-    void only_a_force_makes_an_index_durable() throws Exception {
+    void onlyAnFsyncMakesAnIndexDurable() throws Exception {
         BufferedStorage storage = open(BufferLimits.DEFAULT);
         storage.put(Tables.LEASE, text("a"), text("1"));
         storage.applied(10, 2);
@@ -214,12 +214,12 @@ class BufferedStorageTest {
         assertThat(storage.durableIndex()).isZero();
         storage.sync().get();
         assertThat(storage.durableIndex()).isEqualTo(10);
-        engine.crash();
+        backend.crash();
         assertThat(open(BufferLimits.DEFAULT).durableIndex()).isEqualTo(10);
     }
 
     @Test
-    void a_position_without_rows_goes_down_too() throws Exception {
+    void appliedPositionIsCommittedEvenWithoutRows() throws Exception {
         BufferedStorage storage = open(BufferLimits.DEFAULT);
         storage.applied(5, 1);
         storage.rotateIfIdle();
@@ -228,14 +228,14 @@ class BufferedStorageTest {
     }
 
     @Test
-    void nothing_new_is_not_committed_again() throws Exception {
+    void commitIsSkippedWhenNothingChanged() throws Exception {
         BufferedStorage storage = open(BufferLimits.DEFAULT);
         storage.applied(5, 1);
         storage.flush().get();
-        int commits = engine.commits();
+        int commits = backend.commits();
         storage.rotateIfIdle();
         storage.flush().get();
-        assertThat(engine.commits()).isEqualTo(commits);
+        assertThat(backend.commits()).isEqualTo(commits);
         storage.close();
     }
 
@@ -243,7 +243,7 @@ class BufferedStorageTest {
     void a_batch_that_did_not_fit_is_tried_again_if_the_listener_says_so() throws Exception {
         decision = Decision.RETRY;
         BufferedStorage storage = open(BufferLimits.DEFAULT);
-        engine.failNextCommit(new StorageException(StorageException.Kind.FULL, "full"));
+        backend.failNextCommit(new StorageException(StorageException.Kind.FULL, "full"));
         storage.put(Tables.LEASE, text("a"), text("1"));
         storage.applied(1, 1);
         assertThat(storage.flush().get().index()).isEqualTo(1);
@@ -252,10 +252,10 @@ class BufferedStorageTest {
     }
 
     @Test
-    void after_a_failure_that_stops_nothing_more_goes_down() throws Exception {
+    void nothingIsCommittedAfterAFatalFailure() throws Exception {
         BufferedStorage storage = open(BufferLimits.DEFAULT);
         StorageException failure = new StorageException(StorageException.Kind.CORRUPT, "broken");
-        engine.failNextCommit(failure);
+        backend.failNextCommit(failure);
         storage.put(Tables.LEASE, text("a"), text("1"));
         storage.applied(1, 1);
         assertThatThrownBy(() -> storage.flush().get())
@@ -266,7 +266,7 @@ class BufferedStorageTest {
         storage.applied(2, 1);
         assertThatThrownBy(storage::rotate).isSameAs(failure);
         assertThatThrownBy(storage::close).isSameAs(failure);
-        assertThat(engine.commits()).isZero();
+        assertThat(backend.commits()).isZero();
     }
 
     @Test
@@ -291,11 +291,11 @@ class BufferedStorageTest {
      * The engine is full, so nothing goes down however often it is tried: nobody hangs, and all of it goes down in the end.
      */
     @Test
-    void a_full_engine_is_tried_again_and_nobody_waits_for_it() throws Exception {
+    void commitToFullBackendIsRetriedWithoutBlockingTheWriter() throws Exception {
         SteppedThreads threads = new SteppedThreads();
         decision = Decision.RETRY;
         BufferedStorage storage = openStepped(threads);
-        engine.failNextCommit(new StorageException(StorageException.Kind.FULL, "full"));
+        backend.failNextCommit(new StorageException(StorageException.Kind.FULL, "full"));
         for (int i = 1; i <= 10; i++) {
             storage.put(Tables.LEASE, number(i), number(i));
             storage.applied(i, 1);
@@ -312,9 +312,9 @@ class BufferedStorageTest {
     }
 
     @Test
-    void closing_does_not_wait_for_an_engine_that_stays_full() throws Exception {
+    void closing_does_not_wait_for_an_backend_that_stays_full() throws Exception {
         decision = Decision.RETRY;
-        BufferedStorage storage = open(new FullStorage(engine), BufferLimits.DEFAULT);
+        BufferedStorage storage = open(new FullStorage(backend), BufferLimits.DEFAULT);
         storage.put(Tables.LEASE, number(1), number(1));
         storage.applied(1, 1);
         storage.rotate();
@@ -323,17 +323,17 @@ class BufferedStorageTest {
     }
 
     private BufferedStorage openStepped(SteppedThreads threads) throws StorageException {
-        EngineCommitLoop commits =
-                new EngineCommitLoop(threads, threads::nanoTime, DurationObserver.NONE, (failure, attempts) -> {
+        BackendCommitLoop commits =
+                new BackendCommitLoop(threads, threads::nanoTime, DurationObserver.NONE, (failure, attempts) -> {
                     faults.add(failure);
                     return decision;
                 });
-        return new BufferedStorage(engine, new BufferLimits(30, 1 << 20, STEPPED_FROZEN_MAX), commits);
+        return new BufferedStorage(backend, new BufferLimits(30, 1 << 20, STEPPED_FROZEN_MAX), commits);
     }
 
     @Test
-    void reclaiming_is_broken_off_for_another_engine_and_begun_again_on_that() throws Exception {
-        EndlessReclaiming endless = new EndlessReclaiming(engine);
+    void reclaimIsAbortedOnBackendSwapAndRestartedOnTheNewBackend() throws Exception {
+        EndlessReclaiming endless = new EndlessReclaiming(backend);
         EndlessReclaiming other = new EndlessReclaiming(new InMemoryStorage());
         BufferedStorage storage = open(endless, BufferLimits.DEFAULT);
         AtomicBoolean stopping = new AtomicBoolean();
@@ -347,7 +347,7 @@ class BufferedStorageTest {
         });
         reclaimer.start();
         endless.begun.await();
-        storage.replaceEngine(old -> other, view -> {});
+        storage.replaceBackend(old -> other, view -> {});
         other.begun.await();
         assertThat(given).isNotDone();
         stopping.set(true);
@@ -357,22 +357,22 @@ class BufferedStorageTest {
     }
 
     @Test
-    void rows_and_position_go_down_in_one_commit_once_the_wal_has_them() throws Exception {
+    void rowsAndPositionAreCommittedTogetherOnceTheWalHasThem() throws Exception {
         SteppedThreads threads = new SteppedThreads();
         BufferedStorage storage = openStepped(threads);
-        int commits = engine.commits();
+        int commits = backend.commits();
         storage.walDurable(9);
         storage.put(Tables.LEASE, text("a"), text("1"));
         storage.applied(10, 2);
         var flushed = storage.flush();
         threads.runAll();
-        assertThat(engine.commits()).isEqualTo(commits);
+        assertThat(backend.commits()).isEqualTo(commits);
 
         storage.walDurable(10);
         threads.advanceTo(threads.nextDueNanos());
         threads.runAll();
         assertThat(flushed.isDone()).isTrue();
-        assertThat(engine.commits()).isEqualTo(commits + 1);
+        assertThat(backend.commits()).isEqualTo(commits + 1);
     }
 
     @Test
@@ -383,7 +383,7 @@ class BufferedStorageTest {
                     if (method.getName().equals("openReadView") && refusals.getAndDecrement() > 0) {
                         throw new StorageException(StorageException.Kind.TRANSIENT, "no free reader");
                     }
-                    return method.invoke(engine, arguments);
+                    return method.invoke(backend, arguments);
                 });
         BufferLimits limits = new BufferLimits(30, 1 << 20, 2);
         try (BufferedStorage storage = open(limits)) {
@@ -397,6 +397,6 @@ class BufferedStorageTest {
             assertThatThrownBy(() -> client.get(Tables.LEASE, number(1))).hasMessage("no free reader");
             assertThat(apply.get(Tables.LEASE, number(1))).isEqualTo(number(2));
         }
-        assertThat(engine.openViews()).isZero();
+        assertThat(backend.openViews()).isZero();
     }
 }

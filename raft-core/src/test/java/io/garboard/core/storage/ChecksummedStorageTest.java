@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 
 class ChecksummedStorageTest {
 
-    private final InMemoryStorage engine = new InMemoryStorage();
+    private final InMemoryStorage backend = new InMemoryStorage();
 
     private static byte[] bytes(String text) {
         return text.getBytes(US_ASCII);
@@ -32,7 +32,7 @@ class ChecksummedStorageTest {
     }
 
     private StateMachineStorage filled() throws StorageException {
-        StateMachineStorage storage = ChecksummedStorage.of(engine);
+        StateMachineStorage storage = ChecksummedStorage.of(backend);
         put(storage, Tables.KEY, "a", bytes("one"));
         put(storage, Tables.KEY, "b", new byte[0]);
         put(storage, Tables.KEY, "c", bytes("three"));
@@ -79,7 +79,7 @@ class ChecksummedStorageTest {
         assertThat(read(storage, "a")).containsExactly("one", "one", "one", "one");
         assertThat(read(storage, "b")).containsExactly("", "", "", "");
         assertThat(read(storage, "d")).containsExactly("none");
-        assertThat(read(ChecksummedStorage.of(engine), "c")).contains("three");
+        assertThat(read(ChecksummedStorage.of(backend), "c")).contains("three");
     }
 
     @Test
@@ -99,7 +99,7 @@ class ChecksummedStorageTest {
         for (int bit = 0; bit < stored.length * 8; bit++) {
             byte[] changed = stored.clone();
             changed[bit / 8] ^= (byte) (1 << bit % 8);
-            put(engine, Tables.KEY, "a", changed);
+            put(backend, Tables.KEY, "a", changed);
             isRefused(storage, "a");
         }
     }
@@ -107,14 +107,14 @@ class ChecksummedStorageTest {
     @Test
     void aRowThatTurnsUpElsewhereIsRefused() throws StorageException {
         StateMachineStorage storage = filled();
-        put(engine, Tables.KEY, "c", raw("a"));
+        put(backend, Tables.KEY, "c", raw("a"));
         isRefused(storage, "c");
-        put(engine, Tables.KEY, "c", new byte[3]);
+        put(backend, Tables.KEY, "c", new byte[3]);
         isRefused(storage, "c");
     }
 
     private byte[] raw(String key) throws StorageException {
-        try (ReadView view = engine.openReadView()) {
+        try (ReadView view = backend.openReadView()) {
             byte[] value = view.get(Tables.KEY, bytes(key));
             assertThat(value).isNotNull();
             return value;
@@ -136,9 +136,9 @@ class ChecksummedStorageTest {
     }
 
     @Test
-    void anEngineThatWasFilledWithoutChecksumsStaysSo() throws StorageException {
-        put(engine, Tables.LEASE, "a", bytes("one"));
-        assertThat(ChecksummedStorage.of(engine)).isSameAs(engine);
+    void aBackendThatWasFilledWithoutChecksumsStaysSo() throws StorageException {
+        put(backend, Tables.LEASE, "a", bytes("one"));
+        assertThat(ChecksummedStorage.of(backend)).isSameAs(backend);
     }
 
     @Test
@@ -147,8 +147,8 @@ class ChecksummedStorageTest {
         WriteBatch damage = new WriteBatch();
         damage.delete(Tables.META, bytes("row_checksums"));
         damage.put(Tables.META, bytes("row_checksumr"), new byte[4]);
-        engine.commit(damage);
-        assertThat(read(ChecksummedStorage.of(engine), "a")).containsExactly("one", "one", "one", "one");
-        assertThat(read(ChecksummedStorage.of(engine), "a")).contains("one");
+        backend.commit(damage);
+        assertThat(read(ChecksummedStorage.of(backend), "a")).containsExactly("one", "one", "one", "one");
+        assertThat(read(ChecksummedStorage.of(backend), "a")).contains("one");
     }
 }

@@ -13,18 +13,18 @@ import org.jspecify.annotations.Nullable;
 /** An engine that is of no use once it is closed, nor are its views. */
 public final class ClosableStorage implements StateMachineStorage {
 
-    private final StateMachineStorage engine;
+    private final StateMachineStorage backend;
     private volatile boolean closed;
 
-    public ClosableStorage(StateMachineStorage engine) {
-        this.engine = engine;
+    public ClosableStorage(StateMachineStorage backend) {
+        this.backend = backend;
     }
 
     private StateMachineStorage open() {
         if (closed) {
             throw new IllegalStateException("closed");
         }
-        return engine;
+        return backend;
     }
 
     @Override

@@ -13,8 +13,8 @@ public final class CountedValues extends ForwardingStorage {
     private int values;
     private int gets;
 
-    public CountedValues(StateMachineStorage engine) {
-        super(engine);
+    public CountedValues(StateMachineStorage backend) {
+        super(backend);
     }
 
     /** By scans. */

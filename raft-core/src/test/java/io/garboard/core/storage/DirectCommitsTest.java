@@ -29,7 +29,7 @@ final class DirectCommitsTest {
     }
 
     private static void load(StateMachineStorage backend) throws Exception {
-        EngineLoader loader = new EngineLoader(backend, Runnable::run);
+        BackendLoader loader = new BackendLoader(backend, Runnable::run);
         loader.put(Tables.META, ROW, ROW);
         loader.finish();
     }

@@ -9,8 +9,8 @@ final class EndlessReclaiming extends ForwardingStorage {
 
     final CountDownLatch begun = new CountDownLatch(1);
 
-    EndlessReclaiming(StateMachineStorage engine) {
-        super(engine);
+    EndlessReclaiming(StateMachineStorage backend) {
+        super(backend);
     }
 
     @Override

@@ -7,8 +7,8 @@ import io.garboard.spi.storage.WriteBatch;
 /** Takes no commit, ever. */
 final class FullStorage extends ForwardingStorage {
 
-    FullStorage(StateMachineStorage engine) {
-        super(engine);
+    FullStorage(StateMachineStorage backend) {
+        super(backend);
     }
 
     @Override

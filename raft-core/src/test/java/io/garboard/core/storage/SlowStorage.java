@@ -10,8 +10,8 @@ final class SlowStorage extends ForwardingStorage {
 
     private final CountDownLatch opened = new CountDownLatch(1);
 
-    SlowStorage(StateMachineStorage engine) {
-        super(engine);
+    SlowStorage(StateMachineStorage backend) {
+        super(backend);
     }
 
     void open() {

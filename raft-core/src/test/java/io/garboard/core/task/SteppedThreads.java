@@ -145,7 +145,7 @@ public final class SteppedThreads implements MemberThreads {
         }
 
         @Override
-        public boolean help() {
+        public boolean tryRunNext() {
             Runnable next = waiting.poll();
             if (next == null) {
                 return false;
@@ -155,7 +155,7 @@ public final class SteppedThreads implements MemberThreads {
         }
 
         @Override
-        public boolean mayBeWaitedFor() {
+        public boolean hasOwnThreads() {
             return false;
         }
 
@@ -168,7 +168,7 @@ public final class SteppedThreads implements MemberThreads {
         public void close(long patienceMillis) {
             closed = true;
             delayed.clear();
-            while (help()) {
+            while (tryRunNext()) {
                 // What was given before.
             }
         }

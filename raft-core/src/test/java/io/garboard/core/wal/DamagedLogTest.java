@@ -81,7 +81,7 @@ class DamagedLogTest {
     }
 
     @Test
-    void whatIsMissingIsNotForgotten() throws IOException {
+    void lostEntriesAreRecordedDurablyInTheHardState() throws IOException {
         fill(20);
         damage(12);
         DamagedLog damaged = read(new LogPosition(9, 1));
@@ -97,7 +97,7 @@ class DamagedLogTest {
     }
 
     @Test
-    void theLastCommittedEntryIsMissedToo() throws IOException {
+    void lossOfTheLastCommittedEntryIsDetected() throws IOException {
         fill(20);
         damage(20);
         DamagedLog damaged = read(new LogPosition(9, 1));
@@ -127,7 +127,7 @@ class DamagedLogTest {
 
     /** Random logs with random damage: whatever comes back was there, and what does not is missing. */
     @Test
-    void nothingIsLostWithoutBeingMissed() throws IOException {
+    void noEntryIsLostUndetected() throws IOException {
         Long only = Long.getLong("seed");
         int repaired = 0;
         int lacking = 0;

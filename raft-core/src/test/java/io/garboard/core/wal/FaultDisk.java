@@ -225,7 +225,7 @@ public final class FaultDisk implements Disk {
     }
 
     @Override
-    public synchronized void forceDirectory(Path directory) throws IOException {
+    public synchronized void fsyncDirectory(Path directory) throws IOException {
         force();
         unforcedNames.forEach(change -> change.applyTo(durableNames));
         unforcedNames.clear();
@@ -306,7 +306,7 @@ public final class FaultDisk implements Disk {
         }
 
         @Override
-        public void force() throws IOException {
+        public void fsync() throws IOException {
             synchronized (FaultDisk.this) {
                 checkBoot();
                 try {

@@ -143,7 +143,7 @@ class WalCrashTest {
 
     /** Of two unforced appends the disk kept the second; later the first is appended again, to the byte. */
     @Test
-    void whatWasCutOffDoesNotComeBack() throws IOException {
+    void truncatedEntriesDoNotReappear() throws IOException {
         WriteAheadLog log = fixture.create();
         log.append(entries(1, 1, 1, 50), state(1, 0), true);
         Path segment = fixture.disk.segments(DIRECTORY).get(0);
@@ -184,7 +184,7 @@ class WalCrashTest {
     }
 
     @Test
-    void aSegmentOfTheFirstVersionIsReadAndGoneOnWith() throws IOException {
+    void versionOneSegmentIsReadAndTheLogContinues() throws IOException {
         Segment.Header header = new Segment.Header(1, WalFixture.IDENTITY, LogPosition.START, 0, false, 0);
         Path path = DIRECTORY.resolve(header.fileName());
         DiskFile file = fixture.disk.create(path);
@@ -201,7 +201,7 @@ class WalCrashTest {
     }
 
     @Test
-    void aRecordInAPlaceThatIsNotItsOwnIsNoRecord() throws IOException {
+    void recordAtWrongOffsetIsIgnored() throws IOException {
         Path segment = threeAppends();
         byte[] content = fixture.disk.contentOf(segment).clone();
         List<Entry> expected = all(fixture.open());
@@ -262,13 +262,13 @@ class WalCrashTest {
      * back is what was there after one of them, and what came back once stays.
      */
     @Test
-    void afterAnyCrashTheLogIsAPrefixOfTheAppendsThatHoldsEveryForcedOne() throws IOException {
+    void logAfterAnyCrashIsAPrefixWithEveryFsyncedAppend() throws IOException {
         runSeeds(false);
     }
 
     /** The last segment then grows beyond its zeros, so that a crash may also take the file's new length. */
     @Test
-    void theSameHoldsWhileTheNextSegmentIsLate() {
+    void fsyncedAppendsSurviveCrashesWhileTheNextSegmentIsLate() {
         runSeeds(true);
     }
 
@@ -286,7 +286,7 @@ class WalCrashTest {
 
     /** What may not have reached the disk is written again at open, and the machine may stop in the middle of that. */
     @Test
-    void aCrashAfterAForceThatFailedTakesNothingThatWasForcedBefore() throws IOException {
+    void crashAfterFailedFsyncKeepsEarlierFsyncedEntries() throws IOException {
         for (long seed = 1; seed <= 4L * SEEDS; seed++) {
             SplittableRandom random = new SplittableRandom(seed);
             WalFixture machine = new WalFixture();
@@ -458,7 +458,7 @@ class WalCrashTest {
 
     /** Before it returns either log may be there, afterwards only the new one; never anything else. */
     @Test
-    void aCrashWhileTheLogBeginsAnewLeavesOneOrTheOther() throws IOException {
+    void crashDuringResetLeavesTheOldLogOrTheNewOne() throws IOException {
         Long only = Long.getLong("seed");
         for (long seed = only == null ? 1 : only; seed <= (only == null ? SEEDS : only); seed++) {
             SplittableRandom random = new SplittableRandom(seed);

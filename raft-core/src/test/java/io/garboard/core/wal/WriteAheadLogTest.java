@@ -31,7 +31,7 @@ class WriteAheadLogTest {
     private final WalFixture fixture = new WalFixture();
 
     @Test
-    void whatWasAppendedIsReadBack() throws IOException {
+    void entriesAndHardStateSurviveReopening() throws IOException {
         try (WriteAheadLog log = fixture.create()) {
             log.append(List.of(), state(1, 0), true);
             log.append(entries(1, 3, 1, 10), null, true);
@@ -49,7 +49,7 @@ class WriteAheadLogTest {
     }
 
     @Test
-    void oneForceForOneAppend() throws IOException {
+    void eachAppendCostsOneFsync() throws IOException {
         WriteAheadLog log = fixture.create();
         int before = fixture.disk.forces();
         log.append(entries(1, 20, 1, 10), state(1, 0), true);
@@ -124,15 +124,15 @@ class WriteAheadLogTest {
     }
 
     @Test
-    void whatIsForgottenIsReadFromDisk() throws IOException {
+    void evictedEntriesAreReadFromDisk() throws IOException {
         WriteAheadLog log = fixture.create();
         log.append(entries(1, 5, 1, 10), state(1, 0), true);
         List<Entry> before = all(log);
-        log.forget(3);
+        log.evictUpTo(3);
         assertThat(all(log)).isEqualTo(before);
-        log.forget(5);
+        log.evictUpTo(5);
         log.append(entries(6, 7, 1, 10), null, true);
-        log.forget(4);
+        log.evictUpTo(4);
         assertThat(all(log).subList(0, 5)).isEqualTo(before);
         log.append(List.of(entry(3, 2, 10)), state(2, 0), true);
         assertThat(all(log)).isEqualTo(List.of(entry(1, 1, 10), entry(2, 1, 10), entry(3, 2, 10)));
@@ -203,7 +203,7 @@ class WriteAheadLogTest {
     }
 
     @Test
-    void aDirectoryIsForOneAtATime() throws IOException {
+    void walDirectoryIsLockedExclusively() throws IOException {
         WriteAheadLog log = fixture.create();
         assertThatThrownBy(fixture::open).hasMessageContaining("locked");
         log.close();
@@ -213,7 +213,7 @@ class WriteAheadLogTest {
     }
 
     @Test
-    void whatWasLeftHalfPreparedIsCleanedUp() throws IOException {
+    void halfPreparedSegmentsAreDeleted() throws IOException {
         fixture.create();
         assertThat(fixture.disk.list(DIRECTORY)).anyMatch(name -> name.endsWith(".tmp"));
         fixture.disk.killProcess();
@@ -225,7 +225,7 @@ class WriteAheadLogTest {
     // ---- failing disks ----
 
     @Test
-    void afterAFailedForceNothingIsAppendedAnyMore() throws IOException {
+    void appendsAreRefusedAfterFailedFsync() throws IOException {
         WriteAheadLog log = fixture.create();
         fixture.disk.failForces();
         assertThatThrownBy(() -> log.append(List.of(entry(1, 1, 1)), null, true))

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 class ZeroFillerTest {
 
     @Test
-    void isWrittenInPagesSoThatALaterForceCostsPages() throws IOException {
+    void zerosAreWrittenPageByPageToKeepLaterFsyncsSmall() throws IOException {
         Recorder file = new Recorder();
         ZeroFiller.write(file, 5000, (2 << 20) + 7);
         long at = 5000;
@@ -69,7 +69,7 @@ class ZeroFillerTest {
         }
 
         @Override
-        public void force() {}
+        public void fsync() {}
 
         @Override
         public void close() {}

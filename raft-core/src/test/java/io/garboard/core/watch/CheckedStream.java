@@ -37,7 +37,7 @@ final class CheckedStream {
     }
 
     /** What the next answer to a request must be. */
-    private record Answer(@Nullable Expectation created, long id, String refusal) {}
+    private record Response(@Nullable Expectation created, long id, String refusal) {}
 
     final Map<Long, Expectation> watchers = new HashMap<>();
     final StringBuilder log = new StringBuilder();
@@ -47,7 +47,7 @@ final class CheckedStream {
 
     private final FakeHistory history;
     private final WatchStream stream;
-    private final ArrayDeque<Answer> answers = new ArrayDeque<>();
+    private final ArrayDeque<Response> answers = new ArrayDeque<>();
     private final Set<Long> taken = new HashSet<>();
     private long nextId;
     private boolean ready = true;
@@ -62,25 +62,25 @@ final class CheckedStream {
         Expectation expectation = new Expectation(request);
         long id = request.getWatchId();
         if (request.getStartRevision() < 0) {
-            answers.add(new Answer(null, -1, "etcdserver: mvcc: required revision has been compacted"));
+            answers.add(new Response(null, -1, "etcdserver: mvcc: required revision has been compacted"));
         } else if (expectation.range.isEmpty()) {
-            answers.add(new Answer(null, -1, "mvcc: watcher range is empty"));
+            answers.add(new Response(null, -1, "mvcc: watcher range is empty"));
         } else if (id != 0 && taken.contains(id)) {
-            answers.add(new Answer(null, -1, "mvcc: duplicate watch ID provided on the WatchStream"));
+            answers.add(new Response(null, -1, "mvcc: duplicate watch ID provided on the WatchStream"));
         } else {
             while (id == 0 && taken.contains(nextId)) {
                 nextId++;
             }
             long given = id == 0 ? nextId++ : id;
             taken.add(given);
-            answers.add(new Answer(expectation, given, ""));
+            answers.add(new Response(expectation, given, ""));
         }
         stream.create(request);
     }
 
     void cancel(long id) {
         if (taken.remove(id)) {
-            answers.add(new Answer(null, id, ""));
+            answers.add(new Response(null, id, ""));
         }
         stream.cancel(id);
     }
@@ -134,7 +134,7 @@ final class CheckedStream {
     }
 
     private void checkCreated(WatchResponse response) {
-        Answer answer = answers.remove();
+        Response answer = answers.remove();
         assertThat(response.getWatchId()).isEqualTo(answer.id);
         assertThat(response.getCancelReason()).isEqualTo(answer.refusal);
         assertThat(response.getCanceled()).isEqualTo(answer.created == null);
@@ -161,7 +161,7 @@ final class CheckedStream {
             assertThat(response.getCompactRevision()).isLessThanOrEqualTo(history.compactedRevision());
             watcher.canceled = true;
         } else {
-            Answer answer = answers.remove();
+            Response answer = answers.remove();
             assertThat(answer.created).isNull();
             assertThat(response.getWatchId()).isEqualTo(answer.id);
             watchers.remove(response.getWatchId());

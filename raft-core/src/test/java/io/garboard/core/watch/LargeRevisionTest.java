@@ -7,13 +7,13 @@ import com.google.protobuf.ByteString;
 import io.garboard.core.lease.Lessor;
 import io.garboard.core.lease.LessorConfig;
 import io.garboard.core.metrics.DurationObserver;
-import io.garboard.core.mvcc.AnswerBudget;
 import io.garboard.core.mvcc.EventHistory;
 import io.garboard.core.mvcc.MvccStore;
+import io.garboard.core.mvcc.ResponseBudget;
 import io.garboard.core.service.WatchStream;
+import io.garboard.core.storage.BackendCommitLoop;
 import io.garboard.core.storage.BufferLimits;
 import io.garboard.core.storage.BufferedStorage;
-import io.garboard.core.storage.EngineCommitLoop;
 import io.garboard.core.storage.InMemoryStorage;
 import io.garboard.core.storage.StorageFaultListener.Decision;
 import io.garboard.core.task.HeapBudget;
@@ -70,7 +70,7 @@ class LargeRevisionTest {
     }
 
     private void run(SplittableRandom random) throws StorageException, IOException {
-        EngineCommitLoop commits = new EngineCommitLoop(DurationObserver.NONE, (failure, attempts) -> Decision.STOP);
+        BackendCommitLoop commits = new BackendCommitLoop(DurationObserver.NONE, (failure, attempts) -> Decision.STOP);
         try (BufferedStorage storage = new BufferedStorage(new InMemoryStorage(), BufferLimits.DEFAULT, commits)) {
             MvccStore store =
                     new MvccStore(storage, new Lessor(LessorConfig.of(1000), () -> 0, () -> 1), DELETION_BYTES);
@@ -163,7 +163,7 @@ class LargeRevisionTest {
             all.add(new Change(revision, key, false, live.getOrDefault(key, 0)));
             live.put(key, size);
         }
-        assertThat(store.txn(txn.build(), LargeRevisionTest::header, AnswerBudget.ofNobody())
+        assertThat(store.txn(txn.build(), LargeRevisionTest::header, ResponseBudget.ofUnusedResponse())
                         .isOk())
                 .isTrue();
     }

@@ -183,7 +183,7 @@ class WatchHubTest {
     }
 
     @Test
-    void nobody_is_woken_for_changes_that_nobody_watches() {
+    void changesDoNotWakeTheHubWithoutWatchers() {
         SteppedThreads threads = new SteppedThreads();
         WatchHub hub = hub(WatchConfig.DEFAULT);
         hub.start(threads);
@@ -258,7 +258,7 @@ class WatchHubTest {
     }
 
     @Test
-    void a_client_that_only_asks_is_cut_off() {
+    void clientThatSendsRequestsWithoutReadingIsDisconnected() {
         AtomicInteger woken = new AtomicInteger();
         WatchHub hub = hub(WatchConfig.DEFAULT);
         WatchStream stream = hub.open(INTERNAL, woken::incrementAndGet);

@@ -15,7 +15,7 @@ public record EarlierData(Reader namespace, String release) {
 
     private static final int MEMBERS_MAX = 7;
     /** A PVC older than its Pod by more than this had an earlier Pod, as a StatefulSet creates both together. */
-    private static final Duration TOGETHER = Duration.ofSeconds(10);
+    private static final Duration CREATION_TOLERANCE = Duration.ofSeconds(10);
 
     /** Reads the Kubernetes object at a path such as {@code pods/web}. Returns a {@code MissingNode} if absent. */
     public interface Reader {
@@ -55,7 +55,7 @@ public record EarlierData(Reader namespace, String release) {
 
     private static boolean isUnused(JsonNode claim, JsonNode pod) {
         return !pod.isMissingNode()
-                && !created(claim).plus(TOGETHER).isBefore(created(pod))
+                && !created(claim).plus(CREATION_TOLERANCE).isBefore(created(pod))
                 && pod.path("status").findValues("containerID").isEmpty();
     }
 

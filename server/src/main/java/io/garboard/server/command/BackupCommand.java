@@ -4,7 +4,6 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.garboard.backup.BackupConfig;
 import io.garboard.backup.BackupFile;
-import io.garboard.backup.BackupHistory;
 import io.garboard.backup.BackupListing;
 import io.garboard.backup.BackupProviders;
 import io.garboard.backup.Catalog;
@@ -14,6 +13,7 @@ import io.garboard.backup.RestorePlan;
 import io.garboard.backup.RestoreRecord;
 import io.garboard.backup.RestoreTarget;
 import io.garboard.backup.RevisionBump;
+import io.garboard.backup.StoredLineage;
 import io.garboard.backup.TimelineLink;
 import io.garboard.client.MemberClient;
 import io.garboard.config.ErrorText;
@@ -75,13 +75,13 @@ final class BackupCommand {
             return config != null;
         }
 
-        boolean choosesHistory() {
+        boolean choosesLineage() {
             return cluster != null || timeline != null;
         }
 
-        List<BackupHistory> listed(Catalog all) throws IOException {
+        List<StoredLineage> listed(Catalog all) throws IOException {
             return timeline == null
-                    ? ofCluster(all).histories()
+                    ? ofCluster(all).lineages()
                     : List.of(ofCluster(all).find(timeline));
         }
 
@@ -95,7 +95,7 @@ final class BackupCommand {
         }
 
         /** Returns the lineages that match the flags. Throws if the store has no matching backup. */
-        List<BackupHistory> candidates(BackupStore store, Catalog all) throws IOException {
+        List<StoredLineage> candidates(BackupStore store, Catalog all) throws IOException {
             Catalog catalog = ofCluster(all);
             if (catalog.files().isEmpty()) {
                 throw new IOException("no matching backup in the store"
@@ -162,9 +162,9 @@ final class BackupCommand {
 
     static String restoring(RestorePlan plan) {
         return "restoring revision " + plan.revision() + " of cluster "
-                + Long.toHexString(plan.end().history().clusterId()) + " from "
+                + Long.toHexString(plan.end().label().clusterId()) + " from "
                 + plan.chain().size() + " files, as of " + plan.end().time() + ", timeline "
-                + plan.history().timeline();
+                + plan.lineage().timeline();
     }
 
     @Command(description = "List the revisions and times that can be restored.")
@@ -227,8 +227,8 @@ final class BackupCommand {
         }
         try (BackupStore store = flags.open(pluginDir)) {
             Catalog catalog = Catalog.read(store);
-            BackupHistory old = catalog.find(timeline);
-            BackupHistory current = catalog.find(by);
+            StoredLineage old = catalog.find(timeline);
+            StoredLineage current = catalog.find(by);
             if (old.equals(current) || !catalog.heads().contains(current)) {
                 throw new IOException("--by must name another lineage that is not replaced: see garboard backup list");
             }
@@ -266,20 +266,20 @@ final class BackupCommand {
             throws IOException {
         try (BackupStore store = flags.open(pluginDir)) {
             Catalog catalog = Catalog.read(store);
-            List<BackupHistory> histories = flags.candidates(store, catalog);
-            if (histories.size() > 1) {
-                output.warn("the store has " + histories.size() + " lineages, so a restore needs --timeline");
+            List<StoredLineage> lineages = flags.candidates(store, catalog);
+            if (lineages.size() > 1) {
+                output.warn("the store has " + lineages.size() + " lineages, so a restore needs --timeline");
             }
             ObjectNode json = Output.object();
             ArrayNode verified = json.putArray("verified");
-            for (BackupHistory history : histories) {
-                RestorePlan plan = RestorePlan.of(catalog, List.of(history), new RestoreTarget.Newest());
+            for (StoredLineage lineage : lineages) {
+                RestorePlan plan = RestorePlan.of(catalog, List.of(lineage), new RestoreTarget.Newest());
                 ChainReader.Result result = output.await(() -> BackupRestoration.verify(store, plan));
                 report(output, result);
                 verified.add(BackupJson.of(result));
                 output.line("revision " + plan.revision() + " can be restored from "
                         + plan.chain().size() + " files"
-                        + (histories.size() > 1 ? " of timeline " + history.timeline() : ""));
+                        + (lineages.size() > 1 ? " of timeline " + lineage.timeline() : ""));
             }
             output.json(json);
         }

@@ -12,7 +12,7 @@ final class BackupJson {
 
     static ObjectNode of(BackupListing.Range range) {
         ObjectNode json = Output.object()
-                .put("cluster", Long.toHexString(range.first().history().clusterId()))
+                .put("cluster", Long.toHexString(range.first().label().clusterId()))
                 .put("timeline", range.timeline())
                 .put("replaced", range.replaced())
                 .put("firstRevision", range.first().revision())
@@ -31,8 +31,8 @@ final class BackupJson {
     static ObjectNode of(ChainReader.Result result) {
         RestorePlan plan = result.plan();
         return Output.object()
-                .put("cluster", Long.toHexString(plan.end().history().clusterId()))
-                .put("timeline", plan.history().timeline())
+                .put("cluster", Long.toHexString(plan.end().label().clusterId()))
+                .put("timeline", plan.lineage().timeline())
                 .put("revision", plan.revision())
                 .put("time", plan.end().time().toString())
                 .put("files", plan.chain().size())

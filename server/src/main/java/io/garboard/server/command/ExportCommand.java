@@ -88,7 +88,7 @@ final class ExportCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         if (paths.size() != (backups.isGiven() ? 1 : 2)) {
             throw output.misuse("give SOURCE and PLAIN-FILE, or --backup-config and PLAIN-FILE");
-        } else if (!backups.isGiven() && (backups.choosesHistory() || point.isGiven())) {
+        } else if (!backups.isGiven() && (backups.choosesLineage() || point.isGiven())) {
             throw output.misuse("--to, --to-revision, --cluster and --timeline need --backup-config");
         }
         Path target = paths.get(paths.size() - 1);

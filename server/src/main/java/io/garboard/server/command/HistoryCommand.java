@@ -63,7 +63,7 @@ final class HistoryCommand implements Callable<Integer> {
             Selection selection = selector.select(cluster, false);
             Lines lines = new Lines(selection, progress);
             ChangeLog.list(opened.open(cluster, selection, true, output, progress), selection, from, spool, lines);
-            progress.between(lines::finish);
+            progress.printAbove(lines::finish);
         }
         return ExitCode.OK;
     }
@@ -94,7 +94,7 @@ final class HistoryCommand implements Callable<Integer> {
             if (after == 0) {
                 first = next;
             } else {
-                progress.between(
+                progress.printAbove(
                         () -> output.warn("no source has the changes between revisions " + after + " and " + next));
             }
         }
@@ -107,7 +107,7 @@ final class HistoryCommand implements Callable<Integer> {
             boolean isNoise = selection.withContents()
                     && selection.registry().parse(change.key()).resource().equals("events");
             if (!isNoise && (isDeletion || !deleted)) {
-                progress.between(() -> print(change));
+                progress.printAbove(() -> print(change));
             }
         }
 

@@ -61,7 +61,10 @@ final class InspectCommand implements Callable<Integer> {
     @Option(names = "--backend", paramLabel = "NAME", description = "The value that the member is started with.")
     private @Nullable String backend;
 
-    @Option(names = "--backend-option", paramLabel = "KEY=VALUE", description = "The value that the member is started with.")
+    @Option(
+            names = "--backend-option",
+            paramLabel = "KEY=VALUE",
+            description = "The value that the member is started with.")
     private List<String> backendOptions = new ArrayList<>();
 
     @Option(names = "--self-managed", description = "Show what a start with this flag would do.")
@@ -91,7 +94,7 @@ final class InspectCommand implements Callable<Integer> {
         }
         DirState state = DirState.inspect(DataDirectory.at(root, walDir));
         if (state.content() == DirState.Content.NOTHING) {
-            refuseNeighbourOfData();
+            rejectParentOrChildOfDataDir();
         }
         StartPolicy policy = new StartPolicy(state, null, flags(catalog));
         Step step = Objects.requireNonNullElseGet(policy.prepare(), () -> policy.decide(null));
@@ -101,8 +104,8 @@ final class InspectCommand implements Callable<Integer> {
 
         ObjectNode json = Output.object()
                 .put("content", label(state.content()))
-                .put("engine", label(state.engine()))
-                .put("backend", state.engine() == DirState.Engine.ABSENT ? "" : state.backend())
+                .put("engine", label(state.backendState()))
+                .put("backend", state.backendState() == DirState.BackendState.ABSENT ? "" : state.backend())
                 .put("wal", state.hasWal() ? "present" : "absent")
                 .put("cluster", identity == null ? "" : Long.toHexString(identity.clusterId()))
                 .put("member", identity == null ? "" : Long.toHexString(identity.memberId()))
@@ -164,7 +167,7 @@ final class InspectCommand implements Callable<Integer> {
     }
 
     /** Throws with a hint if the real data directory is the path's parent or, as with the Helm chart, a child. */
-    private void refuseNeighbourOfData() throws IOException {
+    private void rejectParentOrChildOfDataDir() throws IOException {
         List<Path> found = new ArrayList<>();
         try (Stream<Path> children = Files.list(root)) {
             children.filter(child -> Files.isDirectory(child.resolve(Name.MEMBER.text())))
@@ -195,7 +198,7 @@ final class InspectCommand implements Callable<Integer> {
     private static String describe(Step step, DirState state) {
         if (step instanceof Step.Run start) {
             if (!state.hasWal()) {
-                return state.engine() == DirState.Engine.ABSENT
+                return state.backendState() == DirState.BackendState.ABSENT
                         ? "bootstraps or joins a cluster, as --initial-cluster-state says"
                         : "fails unless the backend is empty, because there is no WAL in "
                                 + state.dir().wal() + ": check --wal-dir";

@@ -28,7 +28,7 @@ import picocli.CommandLine.Spec;
 final class MigrateCommand implements Callable<Integer> {
 
     /** The last progress line that was printed, kept in order to suppress duplicates. */
-    private String told = "";
+    private String lastProgressLine = "";
 
     @Spec
     @SuppressWarnings("NullAway.Init") // picocli sets it
@@ -112,13 +112,13 @@ final class MigrateCommand implements Callable<Integer> {
         if (switchOver && giveUp) {
             throw new ParameterException(spec.commandLine(), "give either --switch or --give-up, not both");
         }
-        try (RemoteCluster old = new RemoteCluster(access(from, new Tls(fromCacert, fromCert, fromKey)))) {
+        try (RemoteCluster old = new RemoteCluster(clientConfig(from, new Tls(fromCacert, fromCert, fromKey)))) {
             if (save != null) {
                 save(old, save);
                 return 0;
             }
             String url = Objects.requireNonNull(to);
-            try (RemoteCluster next = connectToNew(url)) {
+            try (RemoteCluster next = connectToTarget(url)) {
                 if (giveUp) {
                     Migration.giveUp(old.cluster(), next.cluster());
                     output.result(from + " takes writes", event("gave-up"));
@@ -132,17 +132,17 @@ final class MigrateCommand implements Callable<Integer> {
         return 0;
     }
 
-    private RemoteCluster connectToNew(String url) throws IOException, InterruptedException {
+    private RemoteCluster connectToTarget(String url) throws IOException, InterruptedException {
         if (!waitForTarget) {
-            return new RemoteCluster(accessToNew(url));
+            return new RemoteCluster(targetConfig(url));
         }
         output.result("waiting for " + url + ": start it now", event("waiting"));
-        return RemoteCluster.await(accessToNew(url));
+        return RemoteCluster.await(targetConfig(url));
     }
 
     /** Returns the target's client configuration. TLS files default to the source's, as both usually share a CA. */
-    private UpstreamConfig accessToNew(String url) throws IOException {
-        return access(
+    private UpstreamConfig targetConfig(String url) throws IOException {
+        return clientConfig(
                 url,
                 new Tls(
                         toCacert == null ? fromCacert : toCacert,
@@ -162,7 +162,7 @@ final class MigrateCommand implements Callable<Integer> {
     }
 
     private void migrate(RemoteCluster old, RemoteCluster next) throws IOException, InterruptedException {
-        try (Migration migration = new Migration(old.cluster(), next.cluster(), this::tell)) {
+        try (Migration migration = new Migration(old.cluster(), next.cluster(), this::printProgress)) {
             if (switchOver) {
                 long revision = migration.switchOver();
                 output.result(
@@ -175,14 +175,14 @@ final class MigrateCommand implements Callable<Integer> {
         }
     }
 
-    private void tell(String line) {
-        if (!line.equals(told)) {
-            told = line;
+    private void printProgress(String line) {
+        if (!line.equals(lastProgressLine)) {
+            lastProgressLine = line;
             output.result(line, event("progress").put("message", line));
         }
     }
 
-    private UpstreamConfig access(String urls, Tls tls) throws IOException {
+    private UpstreamConfig clientConfig(String urls, Tls tls) throws IOException {
         Duration dial =
                 new EtcdctlSettings(spec).duration("dial-timeout", dialTimeout, UpstreamConfig.DEFAULT_DIAL_TIMEOUT);
         return MemberConnection.config(urls, tls, MemberConnection.user(user), dial);

@@ -16,7 +16,7 @@ final class Progress implements AutoCloseable {
     private final PrintWriter err;
     private final String what;
     private long beginNanos = System.nanoTime();
-    private long mostBytes;
+    private long totalBytes;
     private long leftBytes;
     private String stage = "working";
     private boolean shown;
@@ -45,10 +45,10 @@ final class Progress implements AutoCloseable {
     }
 
     synchronized void left(long bytes) {
-        if (mostBytes == 0) {
+        if (totalBytes == 0) {
             beginNanos = System.nanoTime();
         }
-        mostBytes = Math.max(mostBytes, bytes);
+        totalBytes = Math.max(totalBytes, bytes);
         leftBytes = bytes;
     }
 
@@ -58,7 +58,7 @@ final class Progress implements AutoCloseable {
     }
 
     /** Clears the progress line and runs {@code printing}, so that the two outputs do not mix. */
-    synchronized void between(Runnable printing) {
+    synchronized void printAbove(Runnable printing) {
         if (shown && isTerminal) {
             err.print("\r\033[K");
             err.flush();
@@ -73,7 +73,7 @@ final class Progress implements AutoCloseable {
         }
         long nanos = System.nanoTime() - beginNanos;
         String line = leftBytes > 0
-                ? text(what, leftBytes, mostBytes - leftBytes, nanos)
+                ? text(what, leftBytes, totalBytes - leftBytes, nanos)
                 : stage + ", " + TimeUnit.NANOSECONDS.toSeconds(nanos) + " s elapsed ... ";
         err.print(isTerminal ? "\r" + line + "\033[K" : line.strip() + "\n");
         err.flush();

@@ -1,9 +1,9 @@
 package io.garboard.server.command;
 
 import io.garboard.backup.AmbiguousRestoreException;
-import io.garboard.backup.BackupHistory;
 import io.garboard.backup.Catalog;
 import io.garboard.backup.ChainScan;
+import io.garboard.backup.StoredLineage;
 import io.garboard.etcd.rpc.ResponseHeader;
 import io.garboard.server.history.BackupSegment;
 import io.garboard.server.history.SavedValues;
@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** The flags that name backups or a snapshot for {@code history} and {@code undelete}. Closes what it opens. */
+/** The flags that name backups or a snapshot for {@code lineage} and {@code undelete}. Closes what it opens. */
 final class SourceFlags implements AutoCloseable {
     @Mixin
     @SuppressWarnings("NullAway.Init") // picocli sets it
@@ -56,7 +56,7 @@ final class SourceFlags implements AutoCloseable {
         if (snapshot != null && backups.isGiven()) {
             throw output.misuse("give either --snapshot or --backup-config");
         }
-        if (backups.choosesHistory() && !backups.isGiven()) {
+        if (backups.choosesLineage() && !backups.isGiven()) {
             throw output.misuse("--cluster and --timeline need --backup-config");
         }
     }
@@ -79,20 +79,20 @@ final class SourceFlags implements AutoCloseable {
         }
         BackupSegment.Observer observer = new BackupSegment.Observer() {
             @Override
-            public void left(long bytes) {
+            public void remaining(long bytes) {
                 progress.left(bytes);
             }
 
             @Override
             public void warn(String text) {
-                progress.between(() -> output.warn(text));
+                progress.printAbove(() -> output.warn(text));
             }
         };
-        return new Sources(cluster, !backups.choosesHistory(), () -> {
+        return new Sources(cluster, !backups.choosesLineage(), () -> {
             if (segments == null && backups.isGiven()) {
                 BackupStore opened = backups.open(pluginDir);
                 store = opened;
-                segments = ChainScan.spans(history(opened, cluster, selection)).stream()
+                segments = ChainScan.segments(lineage(opened, cluster, selection)).stream()
                         .<Segment>map(span -> new BackupSegment(opened, span, decryption, tempDir, observer))
                         .toList();
             }
@@ -100,15 +100,15 @@ final class SourceFlags implements AutoCloseable {
         });
     }
 
-    private BackupHistory history(BackupStore opened, LiveCluster cluster, Selection selection) throws IOException {
-        List<BackupHistory> all = backups.candidates(opened, Catalog.read(opened));
-        List<BackupHistory> fitting = all;
-        if (!backups.choosesHistory()) {
+    private StoredLineage lineage(BackupStore opened, LiveCluster cluster, Selection selection) throws IOException {
+        List<StoredLineage> all = backups.candidates(opened, Catalog.read(opened));
+        List<StoredLineage> fitting = all;
+        if (!backups.choosesLineage()) {
             // Reads the live revision after listing the store, so that no backup of this cluster is ahead of it.
             ResponseHeader live = cluster.header(selection.someKey());
             fitting = all.stream()
-                    .filter(history -> history.last().history().clusterId() == live.getClusterId()
-                            && history.last().revision() <= live.getRevision())
+                    .filter(lineage -> lineage.last().label().clusterId() == live.getClusterId()
+                            && lineage.last().revision() <= live.getRevision())
                     .toList();
         }
         if (fitting.size() != 1) {
@@ -116,7 +116,7 @@ final class SourceFlags implements AutoCloseable {
                     (fitting.isEmpty() ? "the store has no backups of this cluster" : "the store has several lineages")
                             + ": choose one with --timeline",
                     (fitting.isEmpty() ? all : fitting)
-                            .stream().map(BackupHistory::describe).toList());
+                            .stream().map(StoredLineage::describe).toList());
         }
         return fitting.get(0);
     }

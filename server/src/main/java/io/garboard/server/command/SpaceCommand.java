@@ -25,7 +25,7 @@ import picocli.CommandLine.Option;
         description = "Show storage usage by resource and namespace, and the largest and most written objects.")
 final class SpaceCommand implements Callable<Integer> {
 
-    private static final long ASK_MILLIS = 500;
+    private static final long POLL_MILLIS = 500;
 
     @Mixin
     private final MemberConnection member = new MemberConnection();
@@ -67,7 +67,7 @@ final class SpaceCommand implements Callable<Integer> {
             space = ask(client);
             while ((space.getEstimated() || space.getCountedPercent() > 0) && !estimate) {
                 progress.left(total(space) * (100 - space.getCountedPercent()) / 100);
-                TimeUnit.MILLISECONDS.sleep(ASK_MILLIS);
+                TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
                 space = ask(client);
             }
         }
@@ -80,9 +80,9 @@ final class SpaceCommand implements Callable<Integer> {
     }
 
     private static SpaceResponse ask(MemberClient client) throws IOException {
-        SpaceResponse.Builder answer = SpaceResponse.newBuilder();
-        client.call(ConsoleGrpc.getSpaceMethod().getFullMethodName(), answer::mergeFrom);
-        return answer.build();
+        SpaceResponse.Builder response = SpaceResponse.newBuilder();
+        client.call(ConsoleGrpc.getSpaceMethod().getFullMethodName(), response::mergeFrom);
+        return response.build();
     }
 
     private static long total(SpaceResponse space) {

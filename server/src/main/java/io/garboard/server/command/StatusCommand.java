@@ -47,7 +47,7 @@ final class StatusCommand implements Callable<Integer> {
         if (report.overview().getMembersCount() == 0) {
             output.json(report.json());
             throw new IOException(String.join("; ", new LinkedHashSet<>(failures.values()))
-                    + StatusReport.whereToLook(failures)
+                    + StatusReport.logLocationHint(failures)
                             .map(hint -> ". " + hint)
                             .orElse(""));
         }
@@ -56,7 +56,7 @@ final class StatusCommand implements Callable<Integer> {
     }
 
     private StatusQuery.Responses askAll(List<String> urls, boolean withUser) throws IOException, InterruptedException {
-        List<OverviewResponse> answers = new ArrayList<>();
+        List<OverviewResponse> responses = new ArrayList<>();
         Map<String, Future<OverviewResponse>> pending = new LinkedHashMap<>();
         Map<String, String> failures = new LinkedHashMap<>();
         ExecutorService threads = Executors.newCachedThreadPool();
@@ -67,7 +67,7 @@ final class StatusCommand implements Callable<Integer> {
             }
             for (var each : pending.entrySet()) {
                 try {
-                    answers.add(each.getValue().get());
+                    responses.add(each.getValue().get());
                 } catch (ExecutionException e) {
                     failures.put(each.getKey(), ErrorText.of(Objects.requireNonNullElse(e.getCause(), e)));
                 }
@@ -75,7 +75,7 @@ final class StatusCommand implements Callable<Integer> {
         } finally {
             threads.shutdownNow();
         }
-        return new StatusQuery.Responses(answers, failures);
+        return new StatusQuery.Responses(responses, failures);
     }
 
     private static OverviewResponse ask(MemberClient client) throws IOException, InterruptedException {
@@ -86,9 +86,9 @@ final class StatusCommand implements Callable<Integer> {
                 return overview(client);
             } catch (IOException failure) {
                 try {
-                    OverviewResponse answer = OverviewResponse.parseFrom(waiting.get());
-                    if (answer.getMembersCount() > 0) {
-                        return answer;
+                    OverviewResponse response = OverviewResponse.parseFrom(waiting.get());
+                    if (response.getMembersCount() > 0) {
+                        return response;
                     }
                 } catch (ExecutionException | InvalidProtocolBufferException e) {
                     failure.addSuppressed(e);
@@ -100,21 +100,21 @@ final class StatusCommand implements Callable<Integer> {
 
     private static OverviewResponse overview(MemberClient client) throws IOException {
         String method = ConsoleGrpc.getOverviewMethod().getFullMethodName();
-        OverviewResponse.Builder answer = OverviewResponse.newBuilder();
+        OverviewResponse.Builder response = OverviewResponse.newBuilder();
         try {
-            client.callAnonymously(method, answer::mergeFrom);
+            client.callAnonymously(method, response::mergeFrom);
         } catch (MemberClient.CallException refused) {
-            client.call(method, answer::mergeFrom);
+            client.call(method, response::mergeFrom);
         }
-        if (answer.getPartial()
-                && answer.getFindingsList().stream()
+        if (response.getPartial()
+                && response.getFindingsList().stream()
                         .noneMatch(problem -> problem.getCode().equals(ProblemCode.NO_QUORUM.code()))) {
             try {
-                client.call(method, whole -> answer.clear().mergeFrom(whole));
+                client.call(method, whole -> response.clear().mergeFrom(whole));
             } catch (IOException e) {
                 // Keeps the partial overview, which describes the outage that also prevents the login.
             }
         }
-        return answer.build();
+        return response.build();
     }
 }

@@ -30,11 +30,11 @@ public record StatusQuery(Transport transport, InstantSource clock) {
      */
     public StatusReport run(List<String> endpoints) throws IOException, InterruptedException {
         Responses asked = transport.ask(endpoints, true);
-        List<OverviewResponse> answers = new ArrayList<>(asked.overviews);
-        if (answers.isEmpty()) {
+        List<OverviewResponse> responses = new ArrayList<>(asked.overviews);
+        if (responses.isEmpty()) {
             return new StatusReport(OverviewResponse.getDefaultInstance(), asked.failures, clock.instant());
         }
-        List<String> clusters = answers.stream()
+        List<String> clusters = responses.stream()
                 .map(OverviewResponse::getClusterId)
                 .filter(id -> !id.isEmpty())
                 .distinct()
@@ -45,9 +45,9 @@ public record StatusQuery(Transport transport, InstantSource clock) {
                     + ProblemCode.CLUSTER_SPLIT.of("").nextStep() + " See docs/" + ProblemCode.CLUSTER_SPLIT.runbook());
         }
         // Checks for a split before querying more members, whose loopback URLs may lead to a copy on this machine.
-        Optional<Finding> split = Splits.among(answers, clock.instant());
-        answers.addAll(askUnreached(Overviews.combine(answers), endpoints, clusters));
-        OverviewResponse.Builder overview = Overviews.combine(answers).toBuilder();
+        Optional<Finding> split = Splits.among(responses, clock.instant());
+        responses.addAll(askUnreached(Overviews.combine(responses), endpoints, clusters));
+        OverviewResponse.Builder overview = Overviews.combine(responses).toBuilder();
         // Nothing tells a permanent learner from an unfinished join, so this is no problem.
         for (MemberOverview member : overview.getMembersList()) {
             if (member.getRole() == MemberOverview.Role.LEARNER) {
@@ -58,7 +58,7 @@ public record StatusQuery(Transport transport, InstantSource clock) {
                                 + member.getId() + " on a voter");
             }
         }
-        split.or(() -> Splits.ofListedMember(answers, clock.instant()))
+        split.or(() -> Splits.ofListedMember(responses, clock.instant()))
                 .ifPresent(finding -> overview.addFindings(0, finding));
         return new StatusReport(overview.build(), asked.failures, clock.instant());
     }
@@ -76,10 +76,10 @@ public record StatusQuery(Transport transport, InstantSource clock) {
                 .toList();
         // Drops unrelated responses: a sidecar's loopback URL may lead to another cluster on this machine.
         return transport.ask(urls, false).overviews.stream()
-                .filter(answer -> answer.getPartial()
+                .filter(response -> response.getPartial()
                         ? missing.stream().anyMatch(member -> member.getName()
-                                .equals(answer.getMembers(0).getName()))
-                        : clusters.contains(answer.getClusterId()))
+                                .equals(response.getMembers(0).getName()))
+                        : clusters.contains(response.getClusterId()))
                 .toList();
     }
 }

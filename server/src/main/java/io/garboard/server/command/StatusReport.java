@@ -33,7 +33,7 @@ public record StatusReport(OverviewResponse overview, Map<String, String> failur
     }
 
     /** Returns a hint on where to find the member's log, if an endpoint on this machine has not responded. */
-    static Optional<String> whereToLook(Map<String, String> failures) {
+    static Optional<String> logLocationHint(Map<String, String> failures) {
         return failures.keySet().stream().anyMatch(url -> LOCAL.matcher(url).lookingAt())
                 ? Optional.of(
                         "If the member on this machine does not run, the end of its log says why. Under kubeadm that is in"
@@ -67,7 +67,7 @@ public record StatusReport(OverviewResponse overview, Map<String, String> failur
         overview.getFactsList().forEach(fact -> facts.add(fact.getName(), fact.getText()));
         failures.forEach((url, error) -> facts.add("no response", error.contains(url) ? error : url + ": " + error));
         output.out().print(facts);
-        whereToLook(failures).ifPresent(output::line);
+        logLocationHint(failures).ifPresent(output::line);
         if (overview.getPartial()) {
             output.line("The full status needs a member that is serving. garboard backup list shows the backups.");
         }

@@ -62,9 +62,9 @@ final class TopCommand implements Callable<Integer> {
     }
 
     private static TrafficResponse ask(MemberClient client) throws IOException {
-        TrafficResponse.Builder answer = TrafficResponse.newBuilder();
-        client.call(ConsoleGrpc.getTrafficMethod().getFullMethodName(), answer::mergeFrom);
-        return answer.build();
+        TrafficResponse.Builder response = TrafficResponse.newBuilder();
+        client.call(ConsoleGrpc.getTrafficMethod().getFullMethodName(), response::mergeFrom);
+        return response.build();
     }
 
     private void print(PrintWriter out, TrafficResponse traffic) {

@@ -118,7 +118,7 @@ final class UndeleteCommand implements Callable<Integer> {
                                             + ". Run the command again, or restore them without their dependents by --key or --prefix",
                                     e);
                         }
-                        progress.between(() ->
+                        progress.printAbove(() ->
                                 output.warn("what these objects owned is NOT restored, since the search for it failed: "
                                         + e.getMessage()));
                     }

@@ -97,7 +97,7 @@ final class UndeleteRun {
     }
 
     private boolean isOnlyCopy() {
-        return past.isPerishable() && !options.hasBackups();
+        return past.isFromLiveCluster() && !options.hasBackups();
     }
 
     private List<Step> plan() throws IOException {

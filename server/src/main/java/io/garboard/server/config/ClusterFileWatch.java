@@ -26,7 +26,7 @@ public final class ClusterFileWatch implements Supplier<ClusterGoal> {
 
     public ClusterFileWatch(SelfManagedFlags flags) {
         this.flags = flags;
-        this.goal = flags.first();
+        this.goal = flags.initialGoal();
     }
 
     @Override

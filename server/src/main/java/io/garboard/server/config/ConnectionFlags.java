@@ -11,7 +11,7 @@ import java.util.List;
 final class ConnectionFlags {
 
     /** File descriptors reserved for the backend, the WAL, peer and metrics connections, and a safety margin. */
-    private static final long OWN_FILES = 320;
+    private static final long RESERVED_FILES = 320;
 
     private static final int CONNECTIONS_MIN = 32;
     private static final int CONNECTIONS_MAX = 100_000;
@@ -59,7 +59,7 @@ final class ConnectionFlags {
     /** Returns how many connections the open-file limit allows, or the maximum if that limit is unknown. */
     private static int connectionsByFiles() {
         if (ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix) {
-            long left = unix.getMaxFileDescriptorCount() - OWN_FILES;
+            long left = unix.getMaxFileDescriptorCount() - RESERVED_FILES;
             return (int) Math.max(CONNECTIONS_MIN, Math.min(CONNECTIONS_MAX, left));
         }
         return CONNECTIONS_MAX;

@@ -44,7 +44,7 @@ public final class CoreFlags {
                     Runtime.getRuntime().availableProcessors(),
                     Runtime.getRuntime().maxMemory() / (64 << 20)));
     /** Heap allowed for read responses. The key index and the pending rows need most of the rest. */
-    private static final long ANSWER_BYTES = Runtime.getRuntime().maxMemory() / 4;
+    private static final long RESPONSE_BYTES = Runtime.getRuntime().maxMemory() / 4;
 
     private static final long DEFAULT_QUOTA_BYTES = 2L << 30;
     private static final long SUGGESTED_MAX_QUOTA_BYTES = 8L << 30;
@@ -58,9 +58,9 @@ public final class CoreFlags {
     private final LessorConfig lease;
     private final WatchConfig watch;
     private final BufferLimits buffer;
-    private final ApplyConfig pace;
+    private final ApplyConfig applyConfig;
     private final AutoCompaction compaction;
-    private final BackendOptions engineOptions;
+    private final BackendOptions backendOptions;
     private final AuthConfig auth;
     private final SpaceConfig space;
 
@@ -69,7 +69,7 @@ public final class CoreFlags {
         this.flags = flags;
         checkTimes(flags.number("heartbeat-interval"), flags.number("election-timeout"));
         warnOfSizes(warnings);
-        this.cluster = ClusterSettings.found(List.of())
+        this.cluster = ClusterSettings.bootstrap(List.of())
                 .withRules(flags.bool("strict-reconfig-check"), number(flags, "max-learners", 0, Integer.MAX_VALUE))
                 .withChecks(
                         notNegative(flags, "corrupt-check-time"),
@@ -90,7 +90,7 @@ public final class CoreFlags {
                 numberOr(flags, "backend-batch-limit", BufferLimits.DEFAULT.rowsMax()),
                 HeapShare.of(BufferLimits.DEFAULT.sizeBytesMax()),
                 BufferLimits.DEFAULT.frozenMax());
-        this.pace = new ApplyConfig(
+        this.applyConfig = new ApplyConfig(
                 durationOr(flags, "backend-batch-interval", ApplyConfig.DEFAULT.commitInterval()),
                 durationOr(flags, "backend-batch-interval", Duration.ZERO).isZero(),
                 numberOr(flags, "compaction-batch-limit", ApplyConfig.DEFAULT.compactionRows()),
@@ -99,7 +99,7 @@ public final class CoreFlags {
         this.compaction = compaction(flags.string("auto-compaction-mode"), flags.string("auto-compaction-retention"));
         this.space = SpaceFlags.read(flags);
         this.auth = AuthFlags.read(flags, warnings);
-        this.engineOptions = new BackendOptions(flags.strings("backend-option"));
+        this.backendOptions = new BackendOptions(flags.strings("backend-option"));
     }
 
     public String name() {
@@ -132,7 +132,7 @@ public final class CoreFlags {
                 !flags.bool("unsafe-no-fsync"),
                 quotaBytes(),
                 READ_THREADS,
-                ANSWER_BYTES,
+                RESPONSE_BYTES,
                 flags.duration("warning-apply-duration"),
                 defaults.withTimes(flags.number("heartbeat-interval"), flags.number("election-timeout"))
                         .withLimits(defaults.limits()
@@ -152,14 +152,14 @@ public final class CoreFlags {
                 lease,
                 watch,
                 buffer,
-                pace,
+                applyConfig,
                 space,
                 auth);
     }
 
     public StorageConfig storage(Path directory) {
         long capacityBytes = quotaBytes() < 0 ? SUGGESTED_MAX_QUOTA_BYTES : Math.max(quotaBytes(), DEFAULT_QUOTA_BYTES);
-        return new StorageConfig(directory, Tables.ALL, capacityBytes, engineOptions.plain());
+        return new StorageConfig(directory, Tables.ALL, capacityBytes, backendOptions.plain());
     }
 
     /** Returns the auto-compaction policy. It is stateful, so members must not share it. */
@@ -240,7 +240,7 @@ public final class CoreFlags {
     }
 
     public BackendOptions backendOptions() {
-        return engineOptions;
+        return backendOptions;
     }
 
     public FeatureGates gates() {

@@ -29,7 +29,7 @@ public final class Departure implements Supplier<ClusterGoal> {
     public Departure(SelfManagedFlags flags) {
         this.flags = flags;
         this.clusterFile = new ClusterFileWatch(flags);
-        this.goal = flags.first();
+        this.goal = flags.initialGoal();
     }
 
     @Override
@@ -40,7 +40,7 @@ public final class Departure implements Supplier<ClusterGoal> {
             return wanted;
         }
         reload(file);
-        goal = leaving || (running && !namesThis(wanted)) ? wanted.withMembers(goal.members()) : wanted;
+        goal = leaving || (running && !listsThisMember(wanted)) ? wanted.withMembers(goal.members()) : wanted;
         return goal;
     }
 
@@ -75,7 +75,7 @@ public final class Departure implements Supplier<ClusterGoal> {
         ClusterGoal next = announced;
         // Prefer the leave file: it is written before the cluster file, so its member list is never older.
         next = next == null ? clusterFile.get() : next;
-        leaving = !namesThis(next);
+        leaving = !listsThisMember(next);
         if (leaving) {
             goal = goal.withMembers(next.members());
         }
@@ -99,7 +99,7 @@ public final class Departure implements Supplier<ClusterGoal> {
         return next == null ? 0 : next.members().size();
     }
 
-    private boolean namesThis(ClusterGoal list) {
+    private boolean listsThisMember(ClusterGoal list) {
         return list.members().stream().anyMatch(member -> member.getName().equals(flags.memberName()));
     }
 }

@@ -125,7 +125,7 @@ public record InitialCluster(
     }
 
     /** Validates the flags of a member that bootstraps a cluster, alone or with others. */
-    public void checkFounding() throws ConfigException {
+    public void checkBootstrap() throws ConfigException {
         List<String> own = ownUrls();
         String notAdvertised = difference(own, advertisedPeerUrls, name + "=");
         if (!notAdvertised.isEmpty()) {

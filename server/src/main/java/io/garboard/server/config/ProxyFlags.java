@@ -26,7 +26,7 @@ public final class ProxyFlags {
     static final Versions VERSIONS = new Versions(EtcdVersion.SERVER, EtcdVersion.CLUSTER, EtcdVersion.CLUSTER);
     private static final int MAX_INT_FLAG = Integer.MAX_VALUE - (1 << 20);
     /** Minimum read timeout. Peers are probed once a second, so a shorter one would close healthy connections. */
-    private static final long SILENCE_MILLIS_MIN = 2_000;
+    private static final long READ_TIMEOUT_MILLIS_MIN = 2_000;
 
     private final TlsFlags tls;
     private final ProxyConfig api;
@@ -44,7 +44,7 @@ public final class ProxyFlags {
         }
         this.peerTls = tls.peers();
         this.peerTiming =
-                PeerConfig.Timing.DEFAULT.withProbes(PeerConfig.Timing.DEFAULT.probeMillis(), silenceMillis(flags));
+                PeerConfig.Timing.DEFAULT.withProbes(PeerConfig.Timing.DEFAULT.probeMillis(), readTimeoutMillis(flags));
     }
 
     /** Generates the certificates for {@code --auto-tls}, unless they exist. Lock the data directory first. */
@@ -121,11 +121,11 @@ public final class ProxyFlags {
         }
     }
 
-    private static long silenceMillis(FlagValues flags) throws ConfigException {
+    private static long readTimeoutMillis(FlagValues flags) throws ConfigException {
         long given = flags.duration("raft-read-timeout").toMillis();
-        if (given < SILENCE_MILLIS_MIN) {
+        if (given < READ_TIMEOUT_MILLIS_MIN) {
             throw new ConfigException(
-                    "--raft-read-timeout must be at least " + SILENCE_MILLIS_MIN + "ms (set to " + given + "ms)");
+                    "--raft-read-timeout must be at least " + READ_TIMEOUT_MILLIS_MIN + "ms (set to " + given + "ms)");
         }
         return given;
     }

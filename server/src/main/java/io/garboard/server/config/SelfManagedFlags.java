@@ -36,20 +36,21 @@ public final class SelfManagedFlags {
     private static final String EXTERNAL = "external-membership";
 
     private final FlagValues flags;
-    private final InitialCluster own;
+    private final InitialCluster initialCluster;
     private final boolean trustsPeers;
-    private final ClusterGoal first;
+    private final ClusterGoal initialGoal;
     private volatile boolean emptySetting;
 
-    private SelfManagedFlags(FlagValues flags, InitialCluster own, @Nullable PeerTlsConfig tls) throws ConfigException {
+    private SelfManagedFlags(FlagValues flags, InitialCluster initialCluster, @Nullable PeerTlsConfig tls)
+            throws ConfigException {
         this.flags = flags;
-        this.own = own;
+        this.initialCluster = initialCluster;
         this.trustsPeers = tls != null && tls.trustsCallers();
-        this.first = read();
+        this.initialGoal = read();
     }
 
     /** Validates the flags of a self-managed member. Returns null without {@code --self-managed}. */
-    static @Nullable SelfManagedFlags of(FlagValues flags, InitialCluster own, @Nullable PeerTlsConfig tls)
+    static @Nullable SelfManagedFlags of(FlagValues flags, InitialCluster initialCluster, @Nullable PeerTlsConfig tls)
             throws ConfigException {
         boolean fromFile = !flags.isDefault("cluster-file");
         String setting = firstGiven(flags, SETTINGS);
@@ -78,7 +79,7 @@ public final class SelfManagedFlags {
             throw new ConfigException("--" + (setting != null ? setting : "initial-cluster")
                     + " cannot be used with --cluster-file: move it into that file");
         }
-        return new SelfManagedFlags(flags, own, tls);
+        return new SelfManagedFlags(flags, initialCluster, tls);
     }
 
     private static @Nullable String firstGiven(FlagValues values, List<String> names) {
@@ -89,8 +90,8 @@ public final class SelfManagedFlags {
     }
 
     /** Returns the desired cluster state as it was read at startup. */
-    public ClusterGoal first() {
-        return first;
+    public ClusterGoal initialGoal() {
+        return initialGoal;
     }
 
     public @Nullable Path file() {
@@ -103,26 +104,27 @@ public final class SelfManagedFlags {
         if (flags.bool(EXTERNAL)) {
             return external(file == null || Files.notExists(file) ? null : file);
         }
-        return file == null ? goal(flags, own, true) : read("--cluster-file", file);
+        return file == null ? goal(flags, initialCluster, true) : read("--cluster-file", file);
     }
 
     private ClusterGoal external(@Nullable Path file) throws ConfigException {
         FlagValues values = file == null ? null : values("--cluster-file", file);
-        ClusterGoal goal =
-                file == null || values == null ? goal(flags, own.alone(), true) : goal("--cluster-file", file, values);
+        ClusterGoal goal = file == null || values == null
+                ? goal(flags, initialCluster.alone(), true)
+                : goal("--cluster-file", file, values);
         if (!goal.authenticated()) {
             throw new ConfigException("--" + EXTERNAL + " needs https peer URLs and --peer-trusted-ca-file");
-        } else if (goal.except(own.name()).size() == goal.members().size()) {
-            throw new ConfigException(
-                    "--cluster-file " + file + " does not name " + own.name() + ": add it, or delete the file");
+        } else if (goal.except(initialCluster.name()).size() == goal.members().size()) {
+            throw new ConfigException("--cluster-file " + file + " does not name " + initialCluster.name()
+                    + ": add it, or delete the file");
         }
-        List<ManagedMember> peers = own.members().entrySet().stream()
-                .filter(member -> !member.getKey().equals(own.name()))
+        List<ManagedMember> peers = initialCluster.members().entrySet().stream()
+                .filter(member -> !member.getKey().equals(initialCluster.name()))
                 .map(member -> ClusterGoal.member(member.getKey(), member.getValue()))
                 .toList();
         return new ClusterGoal(
                 goal.members(),
-                goal.mayFound(),
+                goal.mayBootstrap(),
                 true,
                 goal.restore(),
                 goal.continueFrom(),
@@ -135,7 +137,7 @@ public final class SelfManagedFlags {
     }
 
     String memberName() {
-        return own.name();
+        return initialCluster.name();
     }
 
     /** Returns whether the cluster file has a setting that is ignored because its values are empty. Thread-safe. */
@@ -171,9 +173,9 @@ public final class SelfManagedFlags {
     private ClusterGoal goal(String source, Path file, FlagValues values) throws ConfigException {
         try {
             if (values.isExplicit("initial-cluster")) {
-                return goal(values, own.withMembers(values.string("initial-cluster")), file.equals(file()));
+                return goal(values, initialCluster.withMembers(values.string("initial-cluster")), file.equals(file()));
             } else if (flags.bool(EXTERNAL)) {
-                return goal(values, own.alone(), file.equals(file()));
+                return goal(values, initialCluster.alone(), file.equals(file()));
             }
             throw new ConfigException("initial-cluster is missing");
         } catch (ConfigException e) {
@@ -185,7 +187,7 @@ public final class SelfManagedFlags {
     private ClusterGoal goal(FlagValues values, InitialCluster cluster, boolean inEffect) throws ConfigException {
         Map<String, List<String>> members = new TreeMap<>(cluster.members());
         if (members.containsKey(cluster.name())) {
-            cluster.checkFounding();
+            cluster.checkBootstrap();
         } else if (members.values().stream().flatMap(List::stream).anyMatch(cluster.advertisedPeerUrls()::contains)) {
             throw new ConfigException(
                     "--initial-cluster has this member's peer URL, but not under its --name " + cluster.name());

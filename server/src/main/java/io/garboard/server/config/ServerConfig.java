@@ -54,6 +54,6 @@ public record ServerConfig(
                 initialCluster.existing(),
                 core.cluster().forceNew(),
                 core.dropsDamagedRows(),
-                selfManaged == null ? null : selfManaged.first());
+                selfManaged == null ? null : selfManaged.initialGoal());
     }
 }

@@ -58,12 +58,12 @@ public record UpstreamProxyConfig(
                 warnings);
     }
 
-    /** @param shown the prefix of the flags that name the client certificate and key for this cluster */
-    private static UpstreamConfig cluster(FlagValues flags, String name, String shown) throws ConfigException {
+    /** @param certFlagPrefix the prefix of the flags that name the client certificate and key for this cluster */
+    private static UpstreamConfig cluster(FlagValues flags, String name, String certFlagPrefix) throws ConfigException {
         Path authorities = flags.path(name + "-cacert");
         TlsConfig tls = TlsConfig.ofClient(
-                Path.of(flags.string(shown + "-cert")),
-                Path.of(flags.string(shown + "-key")),
+                Path.of(flags.string(certFlagPrefix + "-cert")),
+                Path.of(flags.string(certFlagPrefix + "-key")),
                 authorities == null ? flags.path("upstream-cacert") : authorities);
         try {
             return new UpstreamConfig(

@@ -96,7 +96,8 @@ public final class Environment {
     /** Sets the flag that replaces an obsolete variable. Feature gates accumulate, and are validated later. */
     private static String setSuccessor(Successor successor, String variable, String value, FlagValues.Builder builder)
             throws FlagException {
-        if (successor.before().isEmpty() && builder.isExplicit(successor.flag().name())) {
+        if (successor.valuePrefix().isEmpty()
+                && builder.isExplicit(successor.flag().name())) {
             throw shadowed(variable);
         }
         try {

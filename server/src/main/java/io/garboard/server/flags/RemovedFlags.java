@@ -79,18 +79,19 @@ public final class RemovedFlags {
     /**
      * The flag that replaces a removed flag.
      *
-     * @param before the text to prepend to the value: {@code GATE=} for a feature gate, otherwise empty
+     * @param valuePrefix the text to prepend to the value: {@code GATE=} for a feature gate, otherwise empty
      */
-    public record Successor(String oldName, Flag flag, String before) {
+    public record Successor(String oldName, Flag flag, String valuePrefix) {
 
         public boolean isBoolean() {
-            return !before.isEmpty() || flag.isBoolean();
+            return !valuePrefix.isEmpty() || flag.isBoolean();
         }
 
         /** Sets the new flag from the removed flag's value, and returns a warning that names the replacement. */
         public String set(FlagValues.Builder values, String text) throws FlagException {
-            values.set(flag, before + text);
-            return "--" + oldName + " was removed in etcd 3.7 and is treated as --" + flag.name() + "=" + before + text;
+            values.set(flag, valuePrefix + text);
+            return "--" + oldName + " was removed in etcd 3.7 and is treated as --" + flag.name() + "=" + valuePrefix
+                    + text;
         }
     }
 }

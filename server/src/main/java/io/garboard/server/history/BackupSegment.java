@@ -16,7 +16,7 @@ public record BackupSegment(BackupStore store, RestorePlan span, SavedValues val
         implements Segment {
 
     public interface Observer {
-        void left(long bytes);
+        void remaining(long bytes);
 
         void warn(String text);
     }
@@ -36,10 +36,10 @@ public record BackupSegment(BackupStore store, RestorePlan span, SavedValues val
         FileScan scan = new FileScan(selection, values, listener);
         RestorePlan read = ChainScan.read(store, span, scan::isWanted, this::storage, (file, state, leftBytes) -> {
             scan.read(state, file);
-            observer.left(leftBytes);
+            observer.remaining(leftBytes);
             return !listener.isDone();
         });
-        observer.left(0);
+        observer.remaining(0);
         read.warnings().forEach(observer::warn);
         scan.end();
     }

@@ -19,7 +19,7 @@ final class FileScan {
     private final LeaseClock clock;
     private final SavedValues values;
     private final Segment.Listener listener;
-    private long reached;
+    private long scannedRevision;
 
     FileScan(Selection selection, SavedValues values, Segment.Listener listener) {
         this.selected = selection.matcher();
@@ -31,13 +31,13 @@ final class FileScan {
     /** @param name the backup file that is being read, or null if {@code file} is a snapshot */
     void read(SavedState file, @Nullable BackupFile name) throws IOException {
         long oldest = 0;
-        if (reached == 0) {
+        if (scannedRevision == 0) {
             oldest = KeyHistory.oldestRevision(file);
             listener.start(oldest);
         }
         Instant savedAt = name == null || name.isFull() ? null : name.time();
-        long last = KeyHistory.scan(file, reached, key -> !listener.isDone() && isWanted(key), row -> {
-            values.notice(row);
+        long last = KeyHistory.scan(file, scannedRevision, key -> !listener.isDone() && isWanted(key), row -> {
+            values.recordKeyring(row);
             if (selected.test(row.getKey())) {
                 listener.row(values.decrypt(file, row, savedAt));
             }
@@ -45,10 +45,10 @@ final class FileScan {
         });
         // Prefer the revision in the file's name: compaction may have removed the last revision's row.
         last = Math.max(name == null ? last : name.revision(), oldest);
-        if (name != null && last >= reached) {
+        if (name != null && last >= scannedRevision) {
             listener.time(last, name.time());
         }
-        reached = Math.max(reached, last);
+        scannedRevision = Math.max(scannedRevision, last);
     }
 
     /** Returns whether the key is selected, dates revisions, or holds the proxies' keyring. Thread-safe. */
@@ -58,7 +58,7 @@ final class FileScan {
 
     void end() throws IOException {
         if (!listener.isDone()) {
-            listener.end(reached);
+            listener.end(scannedRevision);
         }
     }
 }

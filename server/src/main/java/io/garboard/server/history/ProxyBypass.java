@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import io.garboard.core.command.EncryptionState;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.error.EtcdError.GrpcCode;
-import io.garboard.core.service.Answers.RefusedException;
+import io.garboard.core.service.Responses.RefusedException;
 import io.garboard.etcd.mvcc.KeyValue;
 import io.garboard.etcd.rpc.TxnRequest;
 import io.garboard.etcd.txn.Txns;

@@ -55,7 +55,7 @@ public final class SavedValues implements AutoCloseable {
     }
 
     /** Remembers the row's value if it is the proxies' keyring, which a later file may need. Ignores other rows. */
-    void notice(KeyValue row) {
+    void recordKeyring(KeyValue row) {
         if (row.getKey().equals(ProxyKeys.ENCRYPTION) && !row.getValue().isEmpty() && proxyStates.add(row.getValue())) {
             proxies = null;
             unavailable.clear();
@@ -72,7 +72,7 @@ public final class SavedValues implements AutoCloseable {
             return new Row(row, "it is encrypted: give the server's --encryption-config", savedAt);
         }
         KeyringEditor editor = keys(config);
-        enter(from);
+        switchToFile(from);
         String failure = unavailable.get(header);
         if (failure != null) {
             return new Row(row, failure, savedAt);
@@ -105,7 +105,7 @@ public final class SavedValues implements AutoCloseable {
     }
 
     /** Switches to the keyring in {@code next}. Each file has the keyring for its rows, despite later rotations. */
-    private void enter(SavedState next) throws IOException {
+    private void switchToFile(SavedState next) throws IOException {
         if (!next.equals(file)) {
             file = next;
             searchedFile = false;
@@ -125,7 +125,7 @@ public final class SavedValues implements AutoCloseable {
     private ProxyDecryption proxies(SavedState from, KeyringEditor editor) throws IOException {
         if (!searchedFile) {
             searchedFile = true;
-            KeyHistory.read(from, ProxyKeys.ENCRYPTION).forEach(this::notice);
+            KeyHistory.read(from, ProxyKeys.ENCRYPTION).forEach(this::recordKeyring);
         }
         if (proxies == null) {
             proxies = new ProxyDecryption(List.copyOf(proxyStates), editor);

@@ -46,7 +46,7 @@ public final class DataDirectory implements AutoCloseable {
             createOwnerOnly(dir.root());
             if (!dir.has(Name.MEMBER)) {
                 dir.markers().set(Markers.Flag.NEW_HISTORY, true);
-                dir.disk().forceDirectory(dir.root());
+                dir.disk().fsyncDirectory(dir.root());
             }
             lockFile = FileChannel.open(
                     dir.path(Name.LOCK),

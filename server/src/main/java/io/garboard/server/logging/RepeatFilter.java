@@ -62,14 +62,14 @@ final class RepeatFilter extends Filter<ILoggingEvent> {
             return FilterReply.NEUTRAL;
         }
         IThrowableProxy thrown = event.getThrowableProxy();
-        Kind kind = new Kind(event.getLoggerName(), String.valueOf(event.getMessage()), place(thrown));
+        Kind kind = new Kind(event.getLoggerName(), String.valueOf(event.getMessage()), throwSite(thrown));
         int max = thrown == null ? LINES : STACK_TRACES;
-        int leftOut;
+        int suppressed;
         synchronized (counts) {
             long now = nanoClock.getAsLong();
             Count count = counts.computeIfAbsent(kind, unused -> new Count());
             boolean isNew = count.lines == 0 || now - count.startNanos >= INTERVAL_NANOS;
-            leftOut = isNew ? Math.max(0, count.lines - max) : 0;
+            suppressed = isNew ? Math.max(0, count.lines - max) : 0;
             if (isNew) {
                 count.startNanos = now;
                 count.lines = 0;
@@ -79,13 +79,13 @@ final class RepeatFilter extends Filter<ILoggingEvent> {
                 return FilterReply.DENY;
             }
         }
-        if (leftOut > 0) {
-            LOG.warn("suppressed {} more lines like the next one", leftOut);
+        if (suppressed > 0) {
+            LOG.warn("suppressed {} more lines like the next one", suppressed);
         }
         return FilterReply.NEUTRAL;
     }
 
-    private static String place(IThrowableProxy thrown) {
+    private static String throwSite(IThrowableProxy thrown) {
         if (thrown == null) {
             return "";
         }

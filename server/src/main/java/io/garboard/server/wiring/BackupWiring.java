@@ -5,7 +5,7 @@ import io.garboard.backup.BackupProviders;
 import io.garboard.backup.BackupTask;
 import io.garboard.backup.SavedMember;
 import io.garboard.console.health.Problem;
-import io.garboard.core.datadir.Engines;
+import io.garboard.core.datadir.BackendOpener;
 import io.garboard.core.datadir.Name;
 import io.garboard.core.member.RaftMember;
 import io.garboard.lifecycle.health.BackupStoreCheck;
@@ -96,7 +96,7 @@ final class BackupWiring implements AutoCloseable {
     void start(
             ServerConfig config,
             DataDirectory data,
-            Engines engines,
+            BackendOpener backends,
             RaftMember member,
             EncryptionWiring encryption,
             MetricsRegistry metrics,
@@ -109,11 +109,11 @@ final class BackupWiring implements AutoCloseable {
                 saved(member, data),
                 store,
                 backup,
-                new TestRestoration(config, data, engines, store, encryption),
+                new TestRestoration(config, data, backends, store, encryption),
                 InstantSource.system());
         register(started, metrics);
         if (!backup.testEvery().isZero()) {
-            registerProof(started, metrics);
+            registerTestRestoreMetric(started, metrics);
         }
         started.start(mayWrite);
         task = started;
@@ -154,7 +154,7 @@ final class BackupWiring implements AutoCloseable {
                 metrics,
                 task,
                 "garboard_backup_other_histories",
-                BackupTask::otherHistories,
+                BackupTask::otherLineageCount,
                 "Lineages in the store that this cluster neither continues nor replaces; 0 if another member saves.");
         counter(
                 metrics,
@@ -180,7 +180,7 @@ final class BackupWiring implements AutoCloseable {
      * Registers the time of the last successful restore test. Call only if restore tests are enabled, because the alert
      * on this metric also fires if none has ever succeeded.
      */
-    private static void registerProof(BackupTask task, MetricsRegistry metrics) {
+    private static void registerTestRestoreMetric(BackupTask task, MetricsRegistry metrics) {
         gauge(
                 metrics,
                 task,
@@ -200,7 +200,7 @@ final class BackupWiring implements AutoCloseable {
     }
 
     /** Saves a full backup now, and returns a message with its name. */
-    String now() throws IOException, InterruptedException {
+    String backUpNow() throws IOException, InterruptedException {
         BackupTask running = task;
         if (running == null) {
             throw new IOException("this member keeps no backups: it was started without --backup-config");

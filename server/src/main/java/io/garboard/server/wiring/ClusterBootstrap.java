@@ -50,24 +50,25 @@ public final class ClusterBootstrap implements Bootstrap.InitialFlags {
     }
 
     @Override
-    public Bootstrap.Result founding() throws IOException {
+    public Bootstrap.Result newCluster() throws IOException {
         long memberId;
         try {
-            cluster.checkFounding();
+            cluster.checkBootstrap();
             memberId = ClusterIdentity.memberId(cluster.ownUrls(), cluster.token());
         } catch (ConfigException e) {
             throw new IOException(e.getMessage(), e);
         }
-        List<ClusterMember> founders = new ArrayList<>();
+        List<ClusterMember> initialMembers = new ArrayList<>();
         for (List<String> urls : cluster.members().values()) {
             List<String> peerUrls = urls.stream().sorted().toList();
-            founders.add(new ClusterMember(
+            initialMembers.add(new ClusterMember(
                     ClusterIdentity.memberId(peerUrls, cluster.token()), "", peerUrls, List.of(), false));
         }
-        founders.sort(Comparator.comparing(ClusterMember::id, Long::compareUnsigned));
+        initialMembers.sort(Comparator.comparing(ClusterMember::id, Long::compareUnsigned));
         long clusterId = ClusterIdentity.clusterId(
-                founders.stream().map(ClusterMember::id).toList());
-        return new Bootstrap.Result(new WalIdentity(clusterId, memberId), rules.forFirstStart(founders, List.of()));
+                initialMembers.stream().map(ClusterMember::id).toList());
+        return new Bootstrap.Result(
+                new WalIdentity(clusterId, memberId), rules.forFirstStart(initialMembers, List.of()));
     }
 
     @Override

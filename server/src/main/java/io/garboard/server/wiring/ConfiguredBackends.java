@@ -1,7 +1,7 @@
 package io.garboard.server.wiring;
 
 import com.google.common.base.Throwables;
-import io.garboard.core.datadir.Engines;
+import io.garboard.core.datadir.BackendOpener;
 import io.garboard.core.storage.Tables;
 import io.garboard.core.wal.FileDisk;
 import io.garboard.server.config.BackendOptions;
@@ -38,8 +38,8 @@ public record ConfiguredBackends(BackendCatalog catalog, BackendOptions options,
                 config.core().storage(config.dataDir()).capacityBytes());
     }
 
-    Engines engines(String backend) {
-        return Engines.verified(new FileDisk(), directory -> open(backend, directory));
+    BackendOpener backends(String backend) {
+        return BackendOpener.verified(new FileDisk(), directory -> open(backend, directory));
     }
 
     /** Opens the raw backend, without the layers that add row checksums and table digests. */
@@ -72,7 +72,7 @@ public record ConfiguredBackends(BackendCatalog catalog, BackendOptions options,
         String first = chosen.isEmpty() ? backend : chosen;
         own.keySet()
                 .removeIf(key -> backend.equals(first)
-                        ? isOnlyOfOthers(first, key)
+                        ? isDeclaredOnlyByOthers(first, key)
                         : !declares(backend, key) || declares(first, key));
         own.putAll(options.named(backend));
         return own;
@@ -81,12 +81,12 @@ public record ConfiguredBackends(BackendCatalog catalog, BackendOptions options,
     /** Returns the keys of the unprefixed options that {@code backend} does not declare, but another backend does. */
     List<String> ignoredBy(String backend) {
         return options.plain().keySet().stream()
-                .filter(key -> isOnlyOfOthers(backend, key))
+                .filter(key -> isDeclaredOnlyByOthers(backend, key))
                 .sorted()
                 .toList();
     }
 
-    private boolean isOnlyOfOthers(String backend, String key) {
+    private boolean isDeclaredOnlyByOthers(String backend, String key) {
         return !declares(backend, key) && catalog.names().stream().anyMatch(other -> declares(other, key));
     }
 

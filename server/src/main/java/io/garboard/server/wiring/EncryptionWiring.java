@@ -149,7 +149,7 @@ final class EncryptionWiring implements AutoCloseable {
     }
 
     /** Returns a decryptor for the rows of a backup. The key service unwraps the backup's keyring on every call. */
-    RowDecryptor savedRows(EncryptionState state) throws IOException {
+    RowDecryptor backupDecryptor(EncryptionState state) throws IOException {
         if (unwrapper == null) {
             return RowDecryptor.IDENTITY;
         }
@@ -175,7 +175,7 @@ final class EncryptionWiring implements AutoCloseable {
         }
         if (!encryption.hasOpenedKeyring() || (unwrapper.latest() != null && unwrapper.keyring() == null)) {
             found.accept(ProblemCode.KEYRING_CLOSED.of(
-                    "Encrypted values cannot be read or written: " + encryption.trouble()));
+                    "Encrypted values cannot be read or written: " + encryption.keyProblem()));
         }
         String failure = unwrapper.serviceStatus().failure();
         if (!failure.isEmpty()) {

@@ -153,7 +153,7 @@ final class HealthWiring implements AutoCloseable {
                 MemberListRequest.newBuilder().setLinearizable(true).build();
         add(new OutcomeCheck(
                 member.metrics(),
-                answer -> member.cluster().memberList(RequestContext.INTERNAL, linearizable, answer),
+                response -> member.cluster().memberList(RequestContext.INTERNAL, linearizable, response),
                 System::nanoTime));
         add(new DriftCheck(peers::reportsByName));
         List<Fact> settings =
@@ -172,7 +172,7 @@ final class HealthWiring implements AutoCloseable {
         Facts facts = new Facts(metrics, config.backupConfig() != null, backups::writer, CLOCK);
         ConsoleService console = new ConsoleService(
                 member, config.core().kubernetes(), new ClusterOverview(member, problems, facts), CLOCK);
-        waiting.use(console);
+        waiting.useConsole(console);
         return console;
     }
 

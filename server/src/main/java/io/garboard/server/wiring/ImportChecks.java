@@ -110,7 +110,7 @@ public record ImportChecks(ServerConfig config) {
     }
 
     public String diskSpace(long dataBytes, int members) throws IOException {
-        long neededBytes = ImportSpace.beforehand(dataBytes, members);
+        long neededBytes = ImportSpace.bytesNeededBefore(dataBytes, members);
         ImportSpace.require(dir(), neededBytes);
         return (neededBytes >> 20) + " MiB are needed, and " + (dir().disk().usableBytes(dir().root()) >> 20)
                 + " MiB are free";

@@ -40,7 +40,7 @@ public record KeptCopyContent(Instant lastWritten, long revision, String unknown
 
     public static KeptCopyContent of(KeptCopy copy, ConfiguredBackends backends) throws IOException {
         Instant written = Instant.EPOCH;
-        for (Path file : files(copy.dir().path(copy.hasEngine() ? Name.STORAGE : Name.WAL))) {
+        for (Path file : files(copy.dir().path(copy.hasBackend() ? Name.STORAGE : Name.WAL))) {
             written = Collections.max(
                     List.of(written, Files.getLastModifiedTime(file).toInstant().truncatedTo(ChronoUnit.SECONDS)));
         }
@@ -60,7 +60,7 @@ public record KeptCopyContent(Instant lastWritten, long revision, String unknown
     private static long revision(DataDir dir, ConfiguredBackends backends)
             throws IOException, StorageException, ConfigException {
         DirState state = DirState.inspect(dir);
-        if (state.engine() != DirState.Engine.PRESENT) {
+        if (state.backendState() != DirState.BackendState.PRESENT) {
             throw new IOException("its backend is missing or corrupt");
         }
         String backend = backends.catalog().find(state.backend()).name();
@@ -80,8 +80,8 @@ public record KeptCopyContent(Instant lastWritten, long revision, String unknown
                     Files.copy(file, out);
                 }
             }
-            try (StateMachineStorage engine = backends.open(backend, duplicate);
-                    ReadView view = engine.openReadView()) {
+            try (StateMachineStorage opened = backends.open(backend, duplicate);
+                    ReadView view = opened.openReadView()) {
                 return revision(view);
             }
         } finally {

@@ -42,7 +42,7 @@ public final class MemberAssembly implements ServerAssembly {
     private static final long HAND_OVER_MILLIS = 2_000;
     private static final long READY_PAUSE_MILLIS = 250;
     private static final int READY_ATTEMPTS_PER_LOG = 32;
-    private static final long ASK_MILLIS = 10_000;
+    private static final long PEER_REQUEST_TIMEOUT_MILLIS = 10_000;
 
     private final WarmUp warmUp;
     private @Nullable ServerHost host;
@@ -61,8 +61,8 @@ public final class MemberAssembly implements ServerAssembly {
     }
 
     /** Requests the member list from {@code peerUrl} over the peer protocol, and discards the response. */
-    public static void ask(String peerUrl) throws IOException {
-        var unused = new RemoteMembers(null).ask(List.of(peerUrl), ASK_MILLIS);
+    public static void requestMembers(String peerUrl) throws IOException {
+        var unused = new RemoteMembers(null).ask(List.of(peerUrl), PEER_REQUEST_TIMEOUT_MILLIS);
     }
 
     @Override
@@ -130,7 +130,7 @@ public final class MemberAssembly implements ServerAssembly {
                     encryption.encryption().decorate(member),
                     metrics,
                     encryption.encryption(),
-                    backup::now,
+                    backup::backUpNow,
                     new ConsoleMethods(console),
                     managed == null ? null : managed::readiness,
                     kubernetes);
@@ -149,7 +149,7 @@ public final class MemberAssembly implements ServerAssembly {
             backup.start(
                     config,
                     starter.data(),
-                    starter.host().engines(started.backend().name()),
+                    starter.host().backends(started.backend().name()),
                     member,
                     encryption,
                     metrics,

@@ -61,7 +61,7 @@ record MemberStarter(
             while (true) {
                 try {
                     return managed == null
-                            ? settle(start(host.startup().next(), () -> null, removal))
+                            ? completeStart(start(host.startup().next(), () -> null, removal))
                             : managed.supervise(start(managed.awaitPlan(), managed::status, managed::removed));
                 } catch (StartException e) {
                     if (!host.startup().recovers(e)) {
@@ -84,7 +84,7 @@ record MemberStarter(
      * Completes the start of a member that is not self-managed. One that may have lost its disk waits before it serves
      * clients and probes, so that its former cluster has time to contact it.
      */
-    private Started settle(Started started) throws IOException, InterruptedException {
+    private Started completeStart(Started started) throws IOException, InterruptedException {
         RaftMember member = started.member();
         try {
             host.startup().started();
@@ -96,7 +96,7 @@ record MemberStarter(
             }
             throw e;
         }
-        Bootstrap.followMove(
+        Bootstrap.handleAddressChange(
                 member.membership(), advertisedUrls(), config.initialCluster().members());
         PeerTlsConfig tls = config.proxy().peerTls();
         if (tls != null && tls.trustsCallers() && member.mayHaveLostDisk()) {
@@ -151,7 +151,7 @@ record MemberStarter(
             // The member takes ownership of the storage, and closes it if the start fails.
             RaftMember member = RaftMember.start(
                     memberConfig,
-                    MemberEnvironment.system().with(network, removal).running(software),
+                    MemberEnvironment.system().with(network, removal).withSoftware(software),
                     storage,
                     config.core().compaction(),
                     new MemberObservers(

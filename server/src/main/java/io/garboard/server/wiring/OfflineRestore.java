@@ -20,8 +20,8 @@ public final class OfflineRestore {
     static Restoration into(ServerConfig config, ConfiguredBackends backends) throws IOException {
         return new Restoration(
                 DataDirectory.at(config.dataDir(), config.walDir()),
-                backends.engines(config.backend()),
-                new ClusterBootstrap(config).founding(),
+                backends.backends(config.backend()),
+                new ClusterBootstrap(config).newCluster(),
                 StartEnvironment.system());
     }
 

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 final class PeerTrustCheck implements Check {
 
     /** The number of runs between reads of the CA files. The check runs every second, and the files seldom change. */
-    private static final int RUNS_A_READ = 60;
+    private static final int RUNS_PER_READ = 60;
 
     private final @Nullable TlsConfig clients;
     private final @Nullable PeerTlsConfig peers;
@@ -43,7 +43,7 @@ final class PeerTrustCheck implements Check {
                 || !authenticates.getAsBoolean()) {
             return;
         }
-        if (runs++ % RUNS_A_READ == 0) {
+        if (runs++ % RUNS_PER_READ == 0) {
             isShared = !Collections.disjoint(
                     keys(clients.trustedCaFile()), keys(peers.server().trustedCaFile()));
         }

@@ -150,7 +150,7 @@ public final class ScratchMember implements AutoCloseable {
                 dir,
                 config.startFlags(config.backend(), backends.catalog().names()),
                 config.core().cluster(),
-                backends::engines);
+                backends::backends);
     }
 
     private RaftMember start() throws IOException, StorageException {

@@ -76,7 +76,7 @@ final class ScratchPages implements AutoCloseable {
         Path real = directory.toRealPath();
         try (DirectoryStream<Path> descriptors = Files.newDirectoryStream(DESCRIPTORS)) {
             for (Path descriptor : descriptors) {
-                if (isDropped(descriptor, real)) {
+                if (shouldDrop(descriptor, real)) {
                     // posix_fadvise is only a hint, so it is harmless if the descriptor has just been reused.
                     var unused = Loaded.LIBC.posix_fadvise(
                             Integer.parseInt(String.valueOf(descriptor.getFileName())), 0, 0, POSIX_FADV_DONTNEED);
@@ -85,7 +85,7 @@ final class ScratchPages implements AutoCloseable {
         }
     }
 
-    private static boolean isDropped(Path descriptor, Path directory) {
+    private static boolean shouldDrop(Path descriptor, Path directory) {
         try {
             Path file = Files.readSymbolicLink(descriptor);
             // Skip hash table files: fadvise starts a writeback, whose thousands of small writes would delay the WAL.

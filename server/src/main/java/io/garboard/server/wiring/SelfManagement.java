@@ -87,7 +87,7 @@ final class SelfManagement implements AutoCloseable {
         starter.copies().register(metrics);
         starter.host().health().register(metrics);
         WaitingServer server = starter.host().health().waitingServer();
-        return server.hold(this::readiness, metrics, () -> server.await(startup));
+        return server.runWithProbes(this::readiness, metrics, () -> server.await(startup));
     }
 
     /** Returns the client that queries the other members. Created lazily, since a single member never needs it. */
@@ -101,7 +101,7 @@ final class SelfManagement implements AutoCloseable {
     Started supervise(Started started) throws IOException {
         Reconciler running;
         try {
-            backups.running(
+            backups.onMemberStarted(
                     BackupWiring.saved(started.member(), starter.data()),
                     started.member().header().getRevision());
             departure.running();

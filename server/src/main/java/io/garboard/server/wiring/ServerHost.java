@@ -3,14 +3,14 @@ package io.garboard.server.wiring;
 import io.garboard.config.ErrorText;
 import io.garboard.core.backup.StoppedEtcd;
 import io.garboard.core.command.EncryptionState;
+import io.garboard.core.datadir.BackendOpener;
 import io.garboard.core.datadir.DataDir;
-import io.garboard.core.datadir.Engines;
 import io.garboard.core.peer.wire.StagedRestore;
 import io.garboard.encryption.member.RestoredEncryption;
 import io.garboard.lifecycle.restore.StoreBackups;
 import io.garboard.lifecycle.selfmanaged.Waiting;
+import io.garboard.lifecycle.startup.BackendConversion;
 import io.garboard.lifecycle.startup.DirState;
-import io.garboard.lifecycle.startup.EngineConversion;
 import io.garboard.lifecycle.startup.EtcdImport;
 import io.garboard.lifecycle.startup.StartEnvironment;
 import io.garboard.lifecycle.startup.StartFlags;
@@ -125,8 +125,8 @@ final class ServerHost implements Startup.Host, StoreBackups.Host {
     }
 
     @Override
-    public Engines engines(String backend) {
-        return backends.engines(backend);
+    public BackendOpener backends(String backend) {
+        return backends.backends(backend);
     }
 
     @Override
@@ -142,7 +142,7 @@ final class ServerHost implements Startup.Host, StoreBackups.Host {
             try (EtcdImport etcd = new EtcdImport(
                     dir,
                     config.core().name(),
-                    engines(config.backend()),
+                    backends(config.backend()),
                     bytes -> Preflight.checkQuota(config, bytes),
                     environment)) {
                 running.set(etcd);
@@ -164,7 +164,7 @@ final class ServerHost implements Startup.Host, StoreBackups.Host {
     }
 
     @Override
-    public StagedRestore beside(Path scratch, StoreBackups.Staging staging) throws IOException {
+    public StagedRestore stageWhileRunning(Path scratch, StoreBackups.Staging staging) throws IOException {
         return SideRestore.run(Objects.requireNonNull(data), scratch, staging::run);
     }
 
@@ -174,7 +174,7 @@ final class ServerHost implements Startup.Host, StoreBackups.Host {
             LOG.info("converting the backend from {} to {}", from, to);
             long began = System.nanoTime();
             try {
-                EngineConversion.run(converted, engines(from), engines(to));
+                BackendConversion.run(converted, backends(from), backends(to));
             } catch (IOException | StorageException e) {
                 String text = "cannot convert the backend from " + from + " to " + to + ": " + e.getMessage();
                 LOG.warn("{}", text);
@@ -204,7 +204,7 @@ final class ServerHost implements Startup.Host, StoreBackups.Host {
         checked = true;
         health.activity(activity);
         try {
-            var unused = health.waitingServer().hold(activity, null, () -> {
+            var unused = health.waitingServer().runWithProbes(activity, null, () -> {
                 change.run();
                 return true;
             });

@@ -27,7 +27,7 @@ final class SideRestore {
      */
     static synchronized <T> T run(DataDirectory data, Path scratch, Task<T> task) throws IOException {
         long sizeBytes = KeptCopiesMonitor.sizeBytes(List.of(data.dir().path(Name.STORAGE)));
-        ScratchPages pages = new ScratchPages(scratch, TestRestoration.ROOM_FACTOR * sizeBytes);
+        ScratchPages pages = new ScratchPages(scratch, TestRestoration.SPACE_FACTOR * sizeBytes);
         try (pages) {
             return task.run(new Workspace(scratch, WAL_BYTES + sizeBytes / 2));
         } catch (StorageException e) {

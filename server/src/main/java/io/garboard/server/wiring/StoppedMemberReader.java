@@ -63,8 +63,8 @@ public record StoppedMemberReader(ConfiguredBackends backends) implements Stoppe
             Membership members;
             boolean isApplied;
             LogPosition applied;
-            try (StateMachineStorage backend =
-                            backends.engines(state.backend()).open(scratch.dir().path(Name.STORAGE));
+            try (StateMachineStorage backend = backends.backends(state.backend())
+                            .open(scratch.dir().path(Name.STORAGE));
                     ReadView view = backend.openReadView()) {
                 members = ClusterMembership.raftMembership(view);
                 AppliedPosition position = AppliedPosition.of(view);
@@ -110,9 +110,10 @@ public record StoppedMemberReader(ConfiguredBackends backends) implements Stoppe
     }
 
     private void checkBackend(DataDir source, DirState copy) throws IOException {
-        if (copy.engine() == DirState.Engine.CORRUPT) {
+        if (copy.backendState() == DirState.BackendState.CORRUPT) {
             throw new IOException("the member in " + source.root() + " has found corruption in its backend" + REMEDY);
-        } else if (copy.engine() != DirState.Engine.PRESENT || copy.backend().isEmpty()) {
+        } else if (copy.backendState() != DirState.BackendState.PRESENT
+                || copy.backend().isEmpty()) {
             throw new IOException(source.path(Name.STORAGE) + " holds no readable data" + REMEDY);
         } else if (!backends.catalog().names().contains(copy.backend())) {
             throw new IOException(

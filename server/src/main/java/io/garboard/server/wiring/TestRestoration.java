@@ -9,7 +9,7 @@ import io.garboard.backup.TestRestore.Restored;
 import io.garboard.config.ErrorText;
 import io.garboard.core.backup.Workspace;
 import io.garboard.core.command.EncryptionState;
-import io.garboard.core.datadir.Engines;
+import io.garboard.core.datadir.BackendOpener;
 import io.garboard.core.datadir.Name;
 import io.garboard.core.row.RowDecryptor;
 import io.garboard.core.row.RowDecryptor.UnreadableRowException;
@@ -36,26 +36,26 @@ import java.util.stream.Stream;
  * to the backup store.
  */
 record TestRestoration(
-        ServerConfig config, DataDirectory data, Engines engines, BackupStore store, EncryptionWiring encryption)
+        ServerConfig config, DataDirectory data, BackendOpener backends, BackupStore store, EncryptionWiring encryption)
         implements TestRestore.Restorer {
 
     /** Space needed, in multiples of the data size: the restored backend, an unpacked backup file, and a reserve. */
-    static final int ROOM_FACTOR = 3;
+    static final int SPACE_FACTOR = 3;
 
     @Override
     public Optional<Restored> restore(RestorePlan plan, long compactRevision) throws IOException {
         long sizeBytes = KeptCopiesMonitor.sizeBytes(List.of(data.dir().path(Name.STORAGE)));
-        if (Files.getFileStore(data.dir().path(Name.STORAGE)).getUsableSpace() < ROOM_FACTOR * sizeBytes) {
+        if (Files.getFileStore(data.dir().path(Name.STORAGE)).getUsableSpace() < SPACE_FACTOR * sizeBytes) {
             return Optional.empty();
         }
         try (Work work = data.work("test-restore")) {
-            Path engineDirectory = Files.createDirectory(work.directory().resolve("storage"));
+            Path backendDirectory = Files.createDirectory(work.directory().resolve("storage"));
             return SideRestore.run(data, work.directory(), space -> {
-                try (StateMachineStorage engine = engines.open(engineDirectory)) {
+                try (StateMachineStorage backend = backends.open(backendDirectory)) {
                     return Optional.of(
-                            new ChainReader(store, space).test(plan, engine, compactRevision, this::decryptor));
+                            new ChainReader(store, space).test(plan, backend, compactRevision, this::decryptor));
                 } finally {
-                    shrinkFiles(engineDirectory);
+                    shrinkFiles(backendDirectory);
                 }
             });
         } catch (Workspace.NoSpaceException e) {
@@ -83,7 +83,7 @@ record TestRestoration(
         if (config.encryptionConfig() == null && !state.getKeyring().isEmpty()) {
             throw new IOException("it holds encrypted values, and this member has no --encryption-config");
         }
-        RowDecryptor rows = encryption.savedRows(state);
+        RowDecryptor rows = encryption.backupDecryptor(state);
         return row -> {
             try {
                 return rows.plain(row);
@@ -96,6 +96,6 @@ record TestRestoration(
 
     @Override
     public void unwrap(ByteString keyring) throws IOException {
-        var unused = encryption.savedRows(EncryptionState.parseFrom(keyring));
+        var unused = encryption.backupDecryptor(EncryptionState.parseFrom(keyring));
     }
 }

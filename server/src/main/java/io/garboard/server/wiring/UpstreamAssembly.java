@@ -58,7 +58,7 @@ public final class UpstreamAssembly implements ProxyProcess.Assembly {
             UpstreamMember upstream = parts.add(new UpstreamMember(route, threads));
             LOG.info("waiting for the upstream: {}", config.upstream().endpoints());
             route.start(threads);
-            upstream.awaitAnswer(Long.MAX_VALUE);
+            upstream.awaitResponse(Long.MAX_VALUE);
             LOG.info("the upstream is etcd {}", upstream.version());
             MetricsRegistry metrics = new MetricsRegistry();
             ScheduledExecutorService tlsTimer = ProcessThreads.timer("garboard-upstream-tls");

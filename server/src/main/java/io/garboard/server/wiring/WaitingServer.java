@@ -1,6 +1,6 @@
 package io.garboard.server.wiring;
 
-import io.garboard.console.Answer;
+import io.garboard.console.BlockingCallback;
 import io.garboard.console.ConsoleService;
 import io.garboard.console.health.ProblemList;
 import io.garboard.console.overview.Overviews;
@@ -45,7 +45,7 @@ final class WaitingServer implements AutoCloseable {
     private @Nullable WaitingListeners listeners;
     private boolean closed;
     private long failures;
-    private int pause;
+    private int updatesUntilRetry;
 
     WaitingServer(ProxyFlags flags, ProblemList problems) {
         this.flags = flags;
@@ -58,7 +58,7 @@ final class WaitingServer implements AutoCloseable {
 
     /** Runs {@code work} while serving the kubelet's probes and extending systemd's start timeout. */
     @SuppressWarnings("try") // the body does not use the resources
-    <T> T hold(Supplier<String> readiness, @Nullable MetricsScrape metrics, Work<T> work) throws IOException {
+    <T> T runWithProbes(Supplier<String> readiness, @Nullable MetricsScrape metrics, Work<T> work) throws IOException {
         try (StartTimeoutExtension systemd = new StartTimeoutExtension(System.getenv("NOTIFY_SOCKET"));
                 StartupProbes probes = new StartupProbes(flags.api(), readiness, metrics)) {
             return work.run();
@@ -89,18 +89,18 @@ final class WaitingServer implements AutoCloseable {
     }
 
     /** Serves the overview from the started member's console, which can query peers and enforce authentication. */
-    void use(ConsoleService started) {
+    void useConsole(ConsoleService started) {
         console = started;
     }
 
     synchronized void update() {
         if (listeners != null) {
             listeners.reloadTls();
-        } else if (!closed && !problems.outages().isEmpty() && pause-- <= 0) {
+        } else if (!closed && !problems.outages().isEmpty() && updatesUntilRetry-- <= 0) {
             try {
                 listeners = new WaitingListeners(flags.api(), this::overview);
             } catch (IOException | RuntimeException e) {
-                pause = UPDATES_PER_RETRY;
+                updatesUntilRetry = UPDATES_PER_RETRY;
                 if (failures++ == 0) {
                     LOG.warn("garboard status cannot reach this member while it waits: {}", e.getMessage());
                 }
@@ -113,10 +113,10 @@ final class WaitingServer implements AutoCloseable {
         if (started == null) {
             return CompletableFuture.completedFuture(Overviews.partial(problems.memberName(), problems.findings()));
         }
-        Answer<OverviewResponse> answer = new Answer<>();
+        BlockingCallback<OverviewResponse> response = new BlockingCallback<>();
         started.overview(
-                new RequestContext(0, ANONYMOUS, Long.MAX_VALUE), OverviewRequest.getDefaultInstance(), answer);
-        return answer.future()
+                new RequestContext(0, ANONYMOUS, Long.MAX_VALUE), OverviewRequest.getDefaultInstance(), response);
+        return response.future()
                 .thenApply(Overviews::waiting)
                 .exceptionally(refused -> Overviews.partial(problems.memberName(), problems.outages()));
     }

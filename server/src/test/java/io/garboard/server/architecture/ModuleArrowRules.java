@@ -175,7 +175,7 @@ class ModuleArrowRules {
             .notDependOnEachOther();
 
     @ArchTest
-    static final ArchRule theCoreKnowsNoNetworkAndNoEngine = noClasses()
+    static final ArchRule theCoreKnowsNoNetworkAndNoBackend = noClasses()
             .that()
             .resideInAPackage(CORE)
             .should()

@@ -164,7 +164,7 @@ class ReleaseSecretsTest implements SecretStore {
 
     @ParameterizedTest
     @ValueSource(strings = {"r-keys", "r-ca"})
-    void whatCannotBeReplacedIsNotMadeAgain(String lost) throws Exception {
+    void missingIrreplaceableSecretFailsInsteadOfBeingRegenerated(String lost) throws Exception {
         install();
         secrets.remove(lost);
         secrets.remove("r-peer");

@@ -140,7 +140,7 @@ class CommandsTest {
 
     /** Nothing listens on port 1. */
     @Test
-    void aMemberThatIsNotThereIsSaidToBeAway(@TempDir Path directory) {
+    void unreachableMemberIsReported(@TempDir Path directory) {
         String file = directory.resolve("saved.db").toString();
         assertThat(run("snapshot", "save", file, "--endpoints=127.0.0.1:1")).isEqualTo(ExitCode.START_FAILED);
         assertThat(err()).contains("cannot connect to http://127.0.0.1:1").contains("refused");
@@ -149,7 +149,7 @@ class CommandsTest {
     }
 
     @Test
-    void misuseIsToldWithTheHelpOfTheCommand() {
+    void usageErrorShowsOrPointsToTheCommandsHelp() {
         assertThat(run("keyring", "init-local")).isEqualTo(ExitCode.USAGE);
         assertThat(err()).startsWith("Missing required option: '--file=FILE'\nUsage: garboard keyring init-local ");
         assertThat(run("keyring", "rotate")).isEqualTo(ExitCode.USAGE);
@@ -161,7 +161,7 @@ class CommandsTest {
     }
 
     @Test
-    void aUserWithoutAPasswordIsNotRepeated() {
+    void userFlagWithoutPasswordIsNotEchoed() {
         assertThat(run("migrate", "--from", "http://127.0.0.1:1", "--save", "x", "--user", "secret"))
                 .isEqualTo(1);
         assertThat(err()).contains("--user: ", "NAME:PASSWORD").doesNotContain("secret");

@@ -11,7 +11,7 @@ class ProgressTest {
     private static final long SECOND = 1_000_000_000;
 
     @Test
-    void itTellsHowLongTheRestTakes() {
+    void progressShowsRemainingTime() {
         assertThat(Progress.text("to restore", 4_000_000_000L, 0, SECOND)).isEqualTo("4000 MB to restore ... ");
         assertThat(Progress.text("to restore", 3_000_000_000L, 1_000_000_000, 10 * SECOND))
                 .isEqualTo("3000 MB to restore, 30 s left ... ");
@@ -20,7 +20,7 @@ class ProgressTest {
     }
 
     @Test
-    void withoutATerminalItPrintsPlainLines() {
+    void progressIsPlainLinesWithoutATerminal() {
         StringWriter err = new StringWriter();
         try (Progress progress = new Progress(new PrintWriter(err), "to save", false)) {
             progress.show();

@@ -178,7 +178,7 @@ class ConfigFileTest {
     }
 
     @Test
-    void saysWhereItIsWrong() {
+    void configErrorNamesItsLocation() {
         assertThatThrownBy(() -> load("election-timeout: soon\n"))
                 .hasMessageContaining("invalid value \"soon\" for election-timeout in ");
         assertThatThrownBy(() -> load("client-transport-security: 5\n"))

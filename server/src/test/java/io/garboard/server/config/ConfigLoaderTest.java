@@ -61,7 +61,7 @@ class ConfigLoaderTest {
     }
 
     @Test
-    void aVariableIsAWishForTlsToo() throws Exception {
+    void environmentVariableAlsoRequestsTls() throws Exception {
         Map<String, String> environment = Map.of("ETCD_CERT_FILE", "a.crt");
         assertThat(ConfigLoader.parse(List.of(), environment).wantsCrypto()).isTrue();
     }
@@ -110,9 +110,9 @@ class ConfigLoaderTest {
     /** An empty list is what etcd's sample of a configuration file has. */
     @ParameterizedTest
     @CsvSource({", false", "--cors=, false", "--cors=*, true", "--cors=http://a.example, true"})
-    void webPagesUseTheApiOnlyIfSomebodySaysSo(@Nullable String flag, boolean expected) throws Exception {
+    void browserAccessToTheApiIsOptIn(@Nullable String flag, boolean expected) throws Exception {
         AccessRules access = (flag == null ? load() : load(flag)).proxy().api().access();
-        assertThat(access.letsUseApi("http://a.example")).isEqualTo(expected);
+        assertThat(access.allowsApiOrigin("http://a.example")).isEqualTo(expected);
         assertThat(access.allowsOrigin("http://a.example")).isTrue();
     }
 
@@ -138,7 +138,7 @@ class ConfigLoaderTest {
         assertThat(member.clientUrls()).containsExactly("http://localhost:2379");
         assertThat(member.cluster())
                 .isEqualTo(new ClusterSettings(List.of(), List.of(), false, true, 1, Duration.ZERO, Duration.ZERO));
-        assertThat(member.forceLog()).isTrue();
+        assertThat(member.fsyncWal()).isTrue();
         assertThat(member.quotaBytes()).isEqualTo(2L << 30);
         assertThat(member.warnApply()).isEqualTo(Duration.ofMillis(100));
         NodeConfig node = NodeConfig.of(IDENTITY.clusterId(), IDENTITY.memberId());
@@ -277,13 +277,13 @@ class ConfigLoaderTest {
             })
     void aNewClusterMustFitTogether(String line, String message) throws Exception {
         ServerConfig config = load(line.split(" ", -1));
-        assertThatThrownBy(() -> config.initialCluster().checkFounding())
+        assertThatThrownBy(() -> config.initialCluster().checkBootstrap())
                 .isInstanceOf(ConfigException.class)
                 .hasMessageStartingWith(message);
     }
 
     @Test
-    void aRejectedFlagMaySayItsDefault() throws Exception {
+    void unsupportedFlagIsAcceptedWithItsDefaultValue() throws Exception {
         assertThat(load("--force-new-cluster=false", "--enable-pprof=false").warnings())
                 .isEmpty();
     }
@@ -403,7 +403,7 @@ class ConfigLoaderTest {
     }
 
     @Test
-    void anEngineAndItsOptions() throws Exception {
+    void aBackendAndItsOptions() throws Exception {
         ServerConfig config =
                 load("--backend=sqlite", "--backend-option=a=1", "--backend-option=b=x=y", "--plugin-dir=/p");
         assertThat(config.backend()).isEqualTo("sqlite");

@@ -20,7 +20,7 @@ class InitialClusterTest {
     @Test
     void urlsAreComparedByAddressAndKeepTheirSpelling() throws Exception {
         InitialCluster cluster = cluster("http://[::1]:1", "a=http://[::0001]:1,,b=http://[::1]:2,");
-        cluster.checkFounding();
+        cluster.checkBootstrap();
         assertThat(cluster.ownUrls()).containsExactly("http://[::0001]:1");
         assertThat(cluster.nameOf(List.of("http://[0::1]:2"))).isEqualTo("b");
         assertThat(cluster.nameOf(List.of("http://[::1]:3"))).isNull();
@@ -29,7 +29,7 @@ class InitialClusterTest {
     @ParameterizedTest
     @ValueSource(strings = {"https://127.0.0.1:1", "http://127.0.0.2:1", "http://127.0.0.1:2"})
     void anotherAddressIsAnError(String url) {
-        assertThatThrownBy(() -> cluster("http://127.0.0.1:1", "a=" + url).checkFounding())
+        assertThatThrownBy(() -> cluster("http://127.0.0.1:1", "a=" + url).checkBootstrap())
                 .hasMessageContaining("missing from");
     }
 }

@@ -63,7 +63,7 @@ class SelfManagedFlagsTest {
             })
     void aRestoreIsOneKeyOfTheConfigFile(String time) throws Exception {
         Path file = write("self-managed: true\nbackup-config: b\nrestore:\n  id: 2026\n  to: " + time);
-        assertThat(load("--config-file=" + file).first().restore())
+        assertThat(load("--config-file=" + file).initialGoal().restore())
                 .isEqualTo(new ClusterGoal.Restore("2026", Instant.parse("2026-12-17T09:30:00Z"), 0, ""));
     }
 
@@ -93,7 +93,7 @@ class SelfManagedFlagsTest {
         Path file = write(ALONE + "\nrestore: {id: a, " + keys + " }");
 
         assertThat(load("--self-managed", "--backup-config=b", "--cluster-file=" + file)
-                        .first()
+                        .initialGoal()
                         .restore())
                 .isEqualTo(new ClusterGoal.Restore("a", null, revision, ""));
     }

@@ -38,7 +38,7 @@ class TlsFlagsTest {
     }
 
     @Test
-    void anAuthorityAloneJudgesWhoIsCalled() throws Exception {
+    void peerCaAloneEnablesServerVerification() throws Exception {
         PeerTlsConfig tls = tls("--peer-trusted-ca-file=/etc/ca.pem");
         assertThat(tls).isNotNull();
         assertThat(tls.server().trustedCaFile()).isEqualTo(Path.of("/etc/ca.pem"));
@@ -46,7 +46,7 @@ class TlsFlagsTest {
     }
 
     @Test
-    void generatedCertificatesAreTakenUnseen() throws Exception {
+    void generatedCertificatesAreAcceptedWithoutVerification() throws Exception {
         PeerTlsConfig tls = tls("--peer-auto-tls");
         assertThat(tls).isNotNull();
         assertThat(tls.verifyServers()).isFalse();
@@ -80,7 +80,7 @@ class TlsFlagsTest {
     }
 
     @Test
-    void whatIsGivenForMembersIsChecked() {
+    void inconsistentPeerTlsFlagsAreRefused() {
         assertThatThrownBy(() -> tls("--peer-client-cert-file=a"))
                 .hasMessage("ClientKeyFile and ClientCertFile must both be present or both absent[key: , cert: a]");
         assertThatThrownBy(() -> tls("--peer-cert-allowed-cn=a", "--peer-cert-allowed-hostname=b"))

@@ -43,7 +43,7 @@ class EncryptedMemberTest {
     Path encryptedDirectory;
 
     @Test
-    void answers_as_a_member_in_clear_does_while_keys_are_rotated() throws Exception {
+    void responsesMatchUnencryptedMemberDuringKeyRotation() throws Exception {
         SplittableRandom random = new SplittableRandom(SEED);
         try (MemberUnderTest plain = MemberUnderTest.plain(plainDirectory);
                 MemberUnderTest encrypted = MemberUnderTest.encrypted(encryptedDirectory, "s")) {
@@ -89,7 +89,7 @@ class EncryptedMemberTest {
     }
 
     @Test
-    void what_is_stored_follows_when_encryption_is_turned_on_and_off() throws Exception {
+    void storedValuesAreRewrittenWhenEncryptionIsTurnedOnAndOff() throws Exception {
         try (MemberUnderTest plain = MemberUnderTest.plain(plainDirectory)) {
             for (int i = 0; i < 300; i++) {
                 put(plain.member, "s" + i % 50, "value-" + i);
@@ -104,12 +104,12 @@ class EncryptedMemberTest {
             hash = hash(encrypted.member, 0);
         }
         try (MemberUnderTest unconfigured = MemberUnderTest.plain(plainDirectory)) {
-            assertThat(Answer.<RangeResponse>outcomeOf(
+            assertThat(Response.<RangeResponse>outcomeOf(
                             callback -> unconfigured.member.kv().range(INTERNAL, range("s1"), callback)))
                     .asString()
                     .startsWith("KEYS_UNAVAILABLE")
                     .contains("without --encryption-config");
-            assertThat(Answer.<HashKVResponse>outcomeOf(callback -> unconfigured
+            assertThat(Response.<HashKVResponse>outcomeOf(callback -> unconfigured
                             .member
                             .maintenance()
                             .hashKv(INTERNAL, HashKVRequest.getDefaultInstance(), callback)))
@@ -146,9 +146,9 @@ class EncryptedMemberTest {
                 .setRevision(plain.member.header().getRevision() - 60)
                 .setPhysical(true)
                 .build();
-        Answer.outcomeOf((ResponseCallback<io.garboard.etcd.rpc.CompactionResponse> callback) ->
+        Response.outcomeOf((ResponseCallback<io.garboard.etcd.rpc.CompactionResponse> callback) ->
                 plain.member.kv().compact(INTERNAL, request, callback));
-        Answer.outcomeOf((ResponseCallback<io.garboard.etcd.rpc.CompactionResponse> callback) ->
+        Response.outcomeOf((ResponseCallback<io.garboard.etcd.rpc.CompactionResponse> callback) ->
                 encrypted.member.kv().compact(INTERNAL, request, callback));
     }
 
@@ -185,8 +185,8 @@ class EncryptedMemberTest {
             MemberUnderTest plain,
             MemberUnderTest encrypted,
             BiConsumer<KvService, ResponseCallback<Object>> call) {
-        Object expected = Answer.<Object>outcomeOf(callback -> call.accept(plain.member.kv(), callback));
-        Object actual = Answer.<Object>outcomeOf(callback -> call.accept(encrypted.member.kv(), callback));
+        Object expected = Response.<Object>outcomeOf(callback -> call.accept(plain.member.kv(), callback));
+        Object actual = Response.<Object>outcomeOf(callback -> call.accept(encrypted.member.kv(), callback));
         assertThat(actual)
                 .as("operation %s; replay with -Dseed=%s", operation, SEED)
                 .isEqualTo(expected);
@@ -194,7 +194,7 @@ class EncryptedMemberTest {
 
     private static int hash(Member member, long revision) {
         HashKVRequest request = HashKVRequest.newBuilder().setRevision(revision).build();
-        return Answer.<HashKVResponse>of(callback -> member.maintenance().hashKv(INTERNAL, request, callback))
+        return Response.<HashKVResponse>of(callback -> member.maintenance().hashKv(INTERNAL, request, callback))
                 .getHash();
     }
 
@@ -235,11 +235,11 @@ class EncryptedMemberTest {
                 .setKey(ByteString.copyFromUtf8(key))
                 .setValue(ByteString.copyFromUtf8(value))
                 .build();
-        Answer.<io.garboard.etcd.wire.PutResponse>of(callback -> member.kv().put(INTERNAL, request, callback));
+        Response.<io.garboard.etcd.wire.PutResponse>of(callback -> member.kv().put(INTERNAL, request, callback));
     }
 
     private static String value(Member member, String key) throws Exception {
-        RangeResponse response = Answer.of(callback -> member.kv().range(INTERNAL, range(key), callback));
+        RangeResponse response = Response.of(callback -> member.kv().range(INTERNAL, range(key), callback));
         return KeyValue.parseFrom(response.getKvs(0)).getValue().toStringUtf8();
     }
 

@@ -9,7 +9,7 @@ import io.garboard.core.peer.wire.PeerEncryptionResponse;
 import io.garboard.core.row.Revision;
 import io.garboard.core.row.RowDecryptor;
 import io.garboard.core.service.EncryptionService;
-import io.garboard.core.service.EncryptionService.MemberAnswer;
+import io.garboard.core.service.EncryptionService.MemberResponse;
 import io.garboard.core.service.ResponseCallback;
 import io.garboard.core.task.MemberThreads;
 import io.garboard.encryption.config.EncryptionSettings;
@@ -123,10 +123,10 @@ final class FakeMember implements EncryptionService, AutoCloseable {
     }
 
     @Override
-    public void ask(Consumer<List<MemberAnswer>> done) {
+    public void ask(Consumer<List<MemberResponse>> done) {
         polls.incrementAndGet();
         done.accept(cluster.members.stream()
-                .map(other -> new MemberAnswer(other.member, other == this, other.answer()))
+                .map(other -> new MemberResponse(other.member, other == this, other.answer()))
                 .toList());
     }
 

@@ -6,8 +6,8 @@ import com.google.protobuf.ByteString;
 import io.garboard.core.command.EncryptionState;
 import io.garboard.core.command.Reencryption;
 import io.garboard.core.error.EtcdError;
-import io.garboard.core.service.Answers.RefusedException;
 import io.garboard.core.service.Member;
+import io.garboard.core.service.Responses.RefusedException;
 import io.garboard.encryption.cipher.ValueCipher;
 import io.garboard.encryption.keyring.Keyring;
 import io.garboard.encryption.keyring.KeyringEditor;
@@ -194,7 +194,7 @@ final class KeyringSimulation {
                 .setVersion(random.nextInt(1, 20))
                 .setKeyring(ByteString.copyFrom(other.toBytes()))
                 .addSecretPrefixes(ByteString.copyFromUtf8(PREFIX))
-                .addRequiredValueStarts(ByteString.copyFrom(ValueCipher.start(other.id(), other.active())))
+                .addRequiredValueStarts(ByteString.copyFrom(ValueCipher.headerPrefix(other.id(), other.active())))
                 .setPlainUntilRevision(Long.MAX_VALUE)
                 .setReencryption(Reencryption.newBuilder().setNumber(1).setEndRevision(1))
                 .build()

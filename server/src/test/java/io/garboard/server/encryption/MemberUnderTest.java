@@ -140,7 +140,7 @@ public final class MemberUnderTest implements AutoCloseable {
         MemberConfig config = new MemberConfig(
                 "default",
                 List.of("http://localhost:2379"),
-                ClusterSettings.found(List.of(new ClusterMember(ID, "", PEER_URLS, List.of(), false))),
+                ClusterSettings.bootstrap(List.of(new ClusterMember(ID, "", PEER_URLS, List.of(), false))),
                 directory.resolve("wal"),
                 false,
                 -1,
@@ -214,7 +214,7 @@ public final class MemberUnderTest implements AutoCloseable {
 
     /** What {@code /readyz?verbose} says of the keys; empty if all is well. */
     String trouble() {
-        return encryption.trouble();
+        return encryption.keyProblem();
     }
 
     /** Waits until everything stored is as the settings want it. */

@@ -65,7 +65,7 @@ class PassThroughTest {
     }
 
     @Test
-    void by_choice_and_a_change_of_mind_is_followed() throws Exception {
+    void passThroughFollowsItsSettingAcrossRestarts() throws Exception {
         try (MemberUnderTest member = open(true)) {
             assertThat(Requests.put(member.member, "s", VALUE)).isEqualTo("ok");
             awaitStoredAsItIs(member, true);
@@ -91,7 +91,7 @@ class PassThroughTest {
 
     /** Encrypted before it was to be passed, it has to be encrypted anew, or it would be lost with its epoch. */
     @Test
-    void what_is_encrypted_is_taken_along_to_the_next_epoch() throws Exception {
+    void alreadyEncryptedValuesAreReencryptedOnRotation() throws Exception {
         try (MemberUnderTest member = open(false)) {
             assertThat(Requests.put(member.member, "s", VALUE)).isEqualTo("ok");
             awaitStoredAsItIs(member, false);

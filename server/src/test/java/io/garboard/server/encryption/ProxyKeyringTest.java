@@ -8,9 +8,9 @@ import com.google.protobuf.ByteString;
 import io.garboard.core.backup.KeyHistory;
 import io.garboard.core.backup.SavedState;
 import io.garboard.core.error.EtcdError;
-import io.garboard.core.service.Answers;
 import io.garboard.core.service.CopyMark;
 import io.garboard.core.service.RequestContext;
+import io.garboard.core.service.Responses;
 import io.garboard.core.service.SnapshotStream;
 import io.garboard.core.service.WatchStream;
 import io.garboard.encryption.cipher.CiphertextHeader;
@@ -123,7 +123,7 @@ final class ProxyKeyringTest {
                 .addSuccess(RequestOp.newBuilder()
                         .setRequestTxn(TxnRequest.newBuilder().addFailure(operation)))
                 .build();
-        assertThatThrownBy(() -> Answers.<TxnResponse>await(
+        assertThatThrownBy(() -> Responses.<TxnResponse>await(
                         callback -> proxy.clients.kv().txn(RequestContext.INTERNAL, txn, callback)))
                 .hasMessageContaining("reserved");
     }

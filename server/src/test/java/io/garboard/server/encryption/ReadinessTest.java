@@ -35,7 +35,7 @@ class ReadinessTest {
     private final HttpClient http = HttpClient.newHttpClient();
 
     @Test
-    void tells_of_a_key_service_that_is_down_and_stays_ready() throws Exception {
+    void memberReportsKeyServiceOutageAndStaysReady() throws Exception {
         ScriptedKeyService service = ScriptedKeyService.down();
         try (MemberUnderTest member = MemberUnderTest.with(directory, service, 600_000, millis::get, "s")) {
             ProxyServer proxy = proxy(member);

@@ -28,12 +28,13 @@ final class Requests {
                 .setKey(ByteString.copyFromUtf8(key))
                 .setValue(ByteString.copyFromUtf8(value))
                 .build();
-        Object outcome = Answer.<PutResponse>outcomeOf(callback -> member.kv().put(INTERNAL, request, callback));
+        Object outcome = Response.<PutResponse>outcomeOf(callback -> member.kv().put(INTERNAL, request, callback));
         return outcome instanceof String error ? error : "ok";
     }
 
     static String get(Member member, String key) throws Exception {
-        Object outcome = Answer.<RangeResponse>outcomeOf(callback -> member.kv().range(INTERNAL, range(key), callback));
+        Object outcome =
+                Response.<RangeResponse>outcomeOf(callback -> member.kv().range(INTERNAL, range(key), callback));
         return outcome instanceof String error ? error : value((RangeResponse) outcome);
     }
 
@@ -42,7 +43,7 @@ final class Requests {
         TxnRequest request = TxnRequest.newBuilder()
                 .addSuccess(RequestOp.newBuilder().setRequestRange(range(key)))
                 .build();
-        Object outcome = Answer.<TxnResponse>outcomeOf(callback -> member.kv().txn(INTERNAL, request, callback));
+        Object outcome = Response.<TxnResponse>outcomeOf(callback -> member.kv().txn(INTERNAL, request, callback));
         return outcome instanceof String error
                 ? error
                 : value(((TxnResponse) outcome).getResponses(0).getResponseRange());

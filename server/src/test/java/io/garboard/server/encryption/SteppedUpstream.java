@@ -1,14 +1,14 @@
 package io.garboard.server.encryption;
 
 import com.google.protobuf.ByteString;
-import io.garboard.core.service.Answers;
-import io.garboard.core.service.Answers.RefusedException;
 import io.garboard.core.service.KvService;
 import io.garboard.core.service.LeaseService;
 import io.garboard.core.service.Member;
 import io.garboard.core.service.MemberView;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.ResponseCallback;
+import io.garboard.core.service.Responses;
+import io.garboard.core.service.Responses.RefusedException;
 import io.garboard.etcd.mvcc.KeyValue;
 import io.garboard.etcd.rpc.CompactionRequest;
 import io.garboard.etcd.rpc.CompactionResponse;
@@ -103,7 +103,7 @@ final class SteppedUpstream {
         Object sent = request instanceof LeaseGrantRequest grant
                 ? grant.toBuilder().setTTL(1_000_000).build()
                 : request;
-        Object response = Answers.await(120, callback -> {
+        Object response = Responses.await(120, callback -> {
             try {
                 method.invoke(service, RequestContext.INTERNAL, sent, callback);
             } catch (ReflectiveOperationException e) {
@@ -139,13 +139,13 @@ final class SteppedUpstream {
                 .setRevision(put(member, ALL, ALL))
                 .setPhysical(true)
                 .build();
-        Answers.<CompactionResponse>await(
+        Responses.<CompactionResponse>await(
                 120, callback -> member.kv().compact(RequestContext.INTERNAL, request, callback));
     }
 
     static long put(Member via, ByteString key, ByteString value) throws IOException {
         PutRequest request = PutRequest.newBuilder().setKey(key).setValue(value).build();
-        return Answers.<PutResponse>await(120, callback -> via.kv().put(RequestContext.INTERNAL, request, callback))
+        return Responses.<PutResponse>await(120, callback -> via.kv().put(RequestContext.INTERNAL, request, callback))
                 .getHeader()
                 .getRevision();
     }
@@ -153,14 +153,14 @@ final class SteppedUpstream {
     static void delete(Member via, ByteString key, ByteString end) throws IOException {
         DeleteRangeRequest request =
                 DeleteRangeRequest.newBuilder().setKey(key).setRangeEnd(end).build();
-        Answers.<DeleteRangeResponse>await(
+        Responses.<DeleteRangeResponse>await(
                 120, callback -> via.kv().deleteRange(RequestContext.INTERNAL, request, callback));
     }
 
     static void revoke(Member via, long lease) throws IOException {
         LeaseRevokeRequest request =
                 LeaseRevokeRequest.newBuilder().setID(lease).build();
-        Answers.<LeaseRevokeResponse>await(
+        Responses.<LeaseRevokeResponse>await(
                 120, callback -> via.lease().revoke(RequestContext.INTERNAL, request, callback));
     }
 
@@ -170,7 +170,7 @@ final class SteppedUpstream {
                 .setRangeEnd(ByteString.copyFromUtf8(prefix + "~"))
                 .build();
         List<KeyValue> rows = new ArrayList<>();
-        for (ByteString row : Answers.<RangeResponse>await(
+        for (ByteString row : Responses.<RangeResponse>await(
                         120, callback -> via.kv().range(RequestContext.INTERNAL, request, callback))
                 .getKvsList()) {
             rows.add(KeyValue.parseFrom(row));

@@ -40,7 +40,7 @@ class TamperingTest {
                         .setKey(ByteString.copyFromUtf8(key))
                         .setValue(ByteString.copyFromUtf8("value of " + key))
                         .build();
-                Answer.<PutResponse>of(callback -> member.member.kv().put(INTERNAL, request, callback));
+                Response.<PutResponse>of(callback -> member.member.kv().put(INTERNAL, request, callback));
             }
             member.awaitReencrypted();
         }
@@ -115,7 +115,7 @@ class TamperingTest {
 
     /** Ranges, transactions and watches say the same: which key, which epoch, which key of the key service. */
     @Test
-    void every_way_to_a_value_says_what_is_wrong_with_it() throws Exception {
+    void everyReadPathReportsTheTamperedValue() throws Exception {
         tamper((own, other) -> other);
 
         try (MemberUnderTest member = MemberUnderTest.encrypted(directory, "s")) {
@@ -162,7 +162,7 @@ class TamperingTest {
             RangeRequest request = RangeRequest.newBuilder()
                     .setKey(ByteString.copyFromUtf8("s1"))
                     .build();
-            return Answer.<RangeResponse>outcomeOf(
+            return Response.<RangeResponse>outcomeOf(
                             callback -> member.member.kv().range(INTERNAL, request, callback))
                     .toString();
         }

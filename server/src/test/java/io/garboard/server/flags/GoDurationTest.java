@@ -61,7 +61,7 @@ class GoDurationTest {
     }
 
     @Test
-    void whatIsWrittenReadsBack() throws FlagException {
+    void durationsRoundTripThroughFormatAndParse() throws FlagException {
         SplittableRandom random = new SplittableRandom(Long.getLong("seed", 1));
         for (int i = 0; i < 10_000; i++) {
             Duration duration = Duration.ofNanos(random.nextLong(1L << random.nextInt(1, 63)));

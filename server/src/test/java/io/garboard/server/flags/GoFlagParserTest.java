@@ -125,7 +125,7 @@ class GoFlagParserTest {
     }
 
     @Test
-    void whatWasAFlagBecomesAFeatureGate() throws FlagException {
+    void experimentalFlagsMapToFeatureGates() throws FlagException {
         FlagValues values = parse(
                 "--experimental-initial-corrupt-check",
                 "--feature-gates=LeaseCheckpoint=true",
@@ -156,7 +156,7 @@ class GoFlagParserTest {
     }
 
     @Test
-    void whatMayBeSecretIsNotShown() throws FlagException {
+    void sensitiveFlagValuesAreMasked() throws FlagException {
         assertThat(GoFlagParser.parse(List.of(
                                 "-name",
                                 "--backend-option",

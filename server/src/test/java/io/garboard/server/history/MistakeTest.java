@@ -212,7 +212,7 @@ class MistakeTest {
     }
 
     @Test
-    void whatIsStillMissingIsOfferedFirst() throws IOException {
+    void stillMissingObjectsAreOfferedFirst() throws IOException {
         for (String name : List.of("missing", "back", "wanted")) {
             put("configmaps/shop/" + name);
             store.delete("configmaps/shop/" + name);
@@ -278,7 +278,7 @@ class MistakeTest {
             jobs | 'spec':{}                        | 'status':{'conditions':[{'type':'Complete','status':'True'}]}
             pods | 'spec':{'restartPolicy':'Never'} | 'status':{'phase':'Succeeded'}
             """)
-    void whatRunsOnceIsRepeatedOnlyOnRequest(String resource, String spec, String finished) throws IOException {
+    void runOnceWorkloadIsRerunOnlyOnRequest(String resource, String spec, String finished) throws IOException {
         String payout = resource + "/shop/payout";
         store.put(resource + "/shop/done", Store.object("Thing", "a", "", "," + spec + "," + finished));
         long running = store.put(payout, Store.object("Thing", "b", "", "," + spec));

@@ -159,7 +159,7 @@ class PlanTest {
     }
 
     @Test
-    void whatControllersMakeIsLeftOutButNotItsHandMadeKin() throws IOException {
+    void controllerCreatedObjectsAreSkippedAndManualOnesRestored() throws IOException {
         put("events/shop/e", "", "");
         put("pods/shop/owned", ownedBy("v1", "Node", "minions/n"), "");
         put("pods/shop/bare", "", "");
@@ -188,7 +188,7 @@ class PlanTest {
     }
 
     @Test
-    void whatCannotComeBackWholeIsNamed() throws IOException {
+    void planFlagsObjectsThatCannotBeFullyRestored() throws IOException {
         define("v1");
         put("example.com/widgets/shop/a", "", "");
         put("configmaps/shop/a", ownedBy("example.com/v1", "Widget", "example.com/widgets/shop/a"), "");

@@ -4,11 +4,11 @@ import static com.google.protobuf.ByteString.copyFromUtf8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.garboard.core.service.Answers;
 import io.garboard.core.service.KvService;
 import io.garboard.core.service.Member;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.ResponseCallback;
+import io.garboard.core.service.Responses;
 import io.garboard.core.service.SnapshotStream;
 import io.garboard.etcd.mvcc.KeyValue;
 import io.garboard.etcd.rpc.CompactionRequest;
@@ -85,7 +85,7 @@ record Store(Member member) {
                 .setPhysical(true)
                 .build();
         CompactionResponse unused =
-                Answers.await(120, callback -> member.kv().compact(RequestContext.INTERNAL, request, callback));
+                Responses.await(120, callback -> member.kv().compact(RequestContext.INTERNAL, request, callback));
     }
 
     Path snapshot(Path file) throws Exception {
@@ -122,7 +122,7 @@ record Store(Member member) {
             @SuppressWarnings("unchecked")
             ResponseCallback<TxnResponse> callback = (ResponseCallback<TxnResponse>) arguments[2];
             interceptor.txn(request, () -> {
-                TxnResponse response = Answers.<TxnResponse>ask(
+                TxnResponse response = Responses.<TxnResponse>ask(
                                 inner -> member.kv().txn(RequestContext.INTERNAL, request, inner))
                         .join();
                 callback.succeed(response);

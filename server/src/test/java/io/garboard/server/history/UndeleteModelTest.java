@@ -103,7 +103,7 @@ class UndeleteModelTest {
 
     @ParameterizedTest
     @MethodSource("seeds")
-    void choosesTheModelsVersionsAndOverwritesNobody(long seed) throws Exception {
+    void undeleteChoosesTheModelsVersionsAndOverwritesNoOtherWrite(long seed) throws Exception {
         random = new SplittableRandom(seed);
         boolean withGaps = seed % 2 == 1;
         Path config = Files.writeString(

@@ -32,7 +32,7 @@ class DataDirectoryTest {
     }
 
     @Test
-    void oneProcessHoldsIt() throws Exception {
+    void directoryIsLockedByOneProcess() throws Exception {
         try (DataDirectory data = DataDirectory.open(DataDirectory.at(directory, null))) {
             assertThat(data.dir().root()).isEqualTo(directory);
             assertThatThrownBy(() -> DataDirectory.open(DataDirectory.at(directory, null)))
@@ -43,7 +43,7 @@ class DataDirectoryTest {
     }
 
     @Test
-    void whatIsInItStaysThere() throws Exception {
+    void reopeningKeepsExistingFiles() throws Exception {
         DataDirectory.open(DataDirectory.at(directory, null)).close();
         try (DataDirectory data = DataDirectory.open(DataDirectory.at(directory, null))) {
             assertThat(data.dir().wal()).isEmptyDirectory();
@@ -64,7 +64,7 @@ class DataDirectoryTest {
     }
 
     @Test
-    void saysWhyItCannotBeUsed() throws Exception {
+    void unusableDirectoryIsRefusedWithTheReason() throws Exception {
         Path file = Files.createFile(directory.resolve("file"));
         assertThatThrownBy(() -> DataDirectory.open(DataDirectory.at(file, null)))
                 .isInstanceOf(IOException.class)

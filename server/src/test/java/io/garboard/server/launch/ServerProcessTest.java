@@ -97,7 +97,7 @@ class ServerProcessTest {
     }
 
     @Test
-    void saysThatItIsReadyAndGivesEverythingBack() throws Exception {
+    void serverReportsReadinessAndReleasesItsResources() throws Exception {
         assertThat(rehearse(working)).isEqualTo(ExitCode.OK);
         assertThat(events).containsExactly("start lmdb", "rehearsal at [http://127.0.0.1:4711]", "close");
         assertThat(out.toString(StandardCharsets.UTF_8))
@@ -110,7 +110,7 @@ class ServerProcessTest {
     }
 
     @Test
-    void aProgramIsToldByTheLogAlone() throws Exception {
+    void readinessIsOnlyLoggedWithoutATerminal() throws Exception {
         terminal = null;
         assertThat(rehearse(working)).isEqualTo(ExitCode.OK);
         assertThat(out.size()).isZero();
@@ -130,7 +130,7 @@ class ServerProcessTest {
     }
 
     @Test
-    void anUnknownEngineStopsBeforeTheDirectoryIsTouched() throws Exception {
+    void anUnknownBackendStopsBeforeTheDirectoryIsTouched() throws Exception {
         assertThat(rehearse(working, "--backend=rocksdb")).isEqualTo(ExitCode.START_FAILED);
         assertThat(Files.readString(log())).contains("unknown --backend 'rocksdb'; known: lmdb, sqlite");
         assertThat(directory.resolve("data")).doesNotExist();

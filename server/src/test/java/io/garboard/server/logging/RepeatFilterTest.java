@@ -31,7 +31,7 @@ final class RepeatFilterTest {
     }
 
     @Test
-    void ofLikeLinesTheFirstPassInEachInterval() {
+    void onlyTheFirstSimilarLinesPassInEachInterval() {
         assertThat(passing(1_000, "{} pings too often", null)).isEqualTo(RepeatFilter.LINES);
         assertThat(passing(1_000, "another {}", null)).isEqualTo(RepeatFilter.LINES);
         now.addAndGet(RepeatFilter.INTERVAL_NANOS);

@@ -34,14 +34,14 @@ class BackendCatalogTest {
     Path directory;
 
     @Test
-    void theEmbeddedEnginesAreThere() throws Exception {
+    void theEmbeddedBackendsAreThere() throws Exception {
         BackendCatalog catalog = BackendCatalog.load(null);
         assertThat(catalog.find("lmdb").name()).isEqualTo("lmdb");
         assertThat(catalog.find("sqlite").name()).isEqualTo("sqlite");
     }
 
     @Test
-    void anUnknownOneIsToldWhichThereAre() throws Exception {
+    void unknownBackendErrorListsTheKnownOnes() throws Exception {
         BackendCatalog catalog = BackendCatalog.load(null);
         assertThatThrownBy(() -> catalog.find("lmbd"))
                 .isInstanceOf(ConfigException.class)
@@ -83,7 +83,7 @@ class BackendCatalogTest {
     }
 
     @Test
-    void aJarWithoutAnEngineIsRefused() throws Exception {
+    void aJarWithoutABackendIsRefused() throws Exception {
         jar(directory.resolve("x.jar"), Map.of());
         assertThatThrownBy(() -> BackendCatalog.load(directory))
                 .hasMessageContainingAll("provides neither a backend", "one subdirectory");

@@ -37,7 +37,7 @@ class PluginContextTest {
     }
 
     @Test
-    void whatAPluginReturnsIsCalledWithItsClassLoaderToo(@TempDir Path directory) throws Exception {
+    void objectsReturnedByPluginAlsoRunWithItsClassLoader(@TempDir Path directory) throws Exception {
         ClassLoader host = Thread.currentThread().getContextClassLoader();
         ClassLoader plugin = new ClassLoader(host) {};
         StateMachineStorageProvider provider = new PluginContext(plugin)

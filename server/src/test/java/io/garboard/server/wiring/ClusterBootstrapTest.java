@@ -71,21 +71,21 @@ class ClusterBootstrapTest {
     }
 
     @Test
-    void foundersAgreeWithoutTalking() throws Exception {
+    void initialMembersDeriveTheSameIdsIndependently() throws Exception {
         Bootstrap.Result found = second(NOBODY, "new");
         long own = ClusterIdentity.memberId(List.of("http://10.0.0.2:2380"), "etcd-cluster");
         assertThat(found.identity().memberId()).isEqualTo(own);
-        assertThat(found.settings().founders())
+        assertThat(found.settings().initialMembers())
                 .hasSize(3)
                 .isSortedAccordingTo((left, right) -> Long.compareUnsigned(left.id(), right.id()));
         assertThat(found.identity().clusterId())
-                .isEqualTo(ClusterIdentity.clusterId(found.settings().founders().stream()
+                .isEqualTo(ClusterIdentity.clusterId(found.settings().initialMembers().stream()
                         .map(ClusterMember::id)
                         .toList()));
     }
 
     @Test
-    void aMemberThatLostItsDataIsToldHowToRejoin() throws Exception {
+    void memberThatLostItsDataFailsWithRejoinInstructions() throws Exception {
         long own = ClusterIdentity.memberId(List.of("http://10.0.0.2:2380"), "etcd-cluster");
         PeerDirectory running = answering(member(1, 1, "a"), member(2, own, "b"), member(3, 3, "c"));
         assertThatThrownBy(() -> second(running, "new"))
@@ -105,24 +105,24 @@ class ClusterBootstrapTest {
     }
 
     @Test
-    void aNewClusterWhoseOtherMembersRunAlreadyIsFounded() throws Exception {
+    void memberBootstrapsWhenOtherInitialMembersAlreadyRun() throws Exception {
         long own = ClusterIdentity.memberId(List.of("http://10.0.0.2:2380"), "etcd-cluster");
         Bootstrap.Result found = second(answering(member(1, 1, "a"), member(2, own, ""), member(3, 3, "c")), "new");
         assertThat(found.identity().memberId()).isEqualTo(own);
     }
 
     @Test
-    void whoJoinsGetsItsIdsFromTheCluster() throws Exception {
+    void joiningMemberGetsItsIdsFromTheCluster() throws Exception {
         Bootstrap.Result joined =
                 second(answering(member(3, 3, "c"), member(1, 1, "a"), member(2, 42, "")), "existing");
         assertThat(joined.identity().clusterId()).isEqualTo(77);
         assertThat(joined.identity().memberId()).isEqualTo(42);
-        assertThat(joined.settings().founders()).isEmpty();
+        assertThat(joined.settings().initialMembers()).isEmpty();
         assertThat(joined.settings().remotes()).extracting(ClusterMember::id).containsExactly(3L, 1L, 42L);
     }
 
     @Test
-    void whoJoinsMustNameTheMembersThatThereAre() {
+    void joiningMemberMustListTheExistingMembers() {
         assertThatThrownBy(() -> second(answering(member(1, 1, "a"), member(2, 42, "")), "existing"))
                 .hasMessageContaining("member count is unequal");
         assertThatThrownBy(() -> second(answering(member(1, 1, "a"), member(4, 4, "d"), member(2, 42, "")), "existing"))
@@ -134,7 +134,7 @@ class ClusterBootstrapTest {
     }
 
     @Test
-    void aFounderThatCrashedBeforeItsFirstRecordFoundsAgain() throws Exception {
+    void memberThatCrashedBeforeItsFirstRecordBootstrapsAgain() throws Exception {
         Bootstrap.Result first = createBlankWal();
 
         assertThat(second(NOBODY, "new")).isEqualTo(first);
@@ -177,12 +177,12 @@ class ClusterBootstrapTest {
             assertThat(again.storage()).isEmptyDirectory();
             new Swap(dir).commitMember();
         }
-        assertThat(second(NOBODY, "new").settings().founders()).hasSize(3);
+        assertThat(second(NOBODY, "new").settings().initialMembers()).hasSize(3);
     }
 
     @Test
     void aForgottenForceFlagDoesNotHideALostDisk() throws Exception {
-        assertThat(bootstrap(NOBODY, "--force-new-cluster").settings().founders())
+        assertThat(bootstrap(NOBODY, "--force-new-cluster").settings().initialMembers())
                 .hasSize(1);
 
         assertThat(directory.resolve("member/wal/founded-alone")).exists();

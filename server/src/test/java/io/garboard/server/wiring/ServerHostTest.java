@@ -3,8 +3,8 @@ package io.garboard.server.wiring;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.garboard.core.datadir.BackendOpener;
 import io.garboard.core.datadir.DataDir;
-import io.garboard.core.datadir.Engines;
 import io.garboard.core.datadir.Markers;
 import io.garboard.core.datadir.Name;
 import io.garboard.core.member.bootstrap.LogBootstrap;
@@ -75,10 +75,10 @@ class ServerHostTest {
     void aWrongConfigurationConvertsNothing(String flags, String error) throws Exception {
         Path storage = directory.resolve("data/member/storage");
         try (DataDirectory data = DataDirectory.open(DataDirectory.at(directory.resolve("data"), null))) {
-            try (StateMachineStorage engine = new ServerHost(config(), WARM_UP)
-                    .engines("lmdb")
+            try (StateMachineStorage backend = new ServerHost(config(), WARM_UP)
+                    .backends("lmdb")
                     .open(data.dir().path(Name.STORAGE))) {
-                LogBootstrap.begin(engine);
+                LogBootstrap.initializeRestored(backend);
             }
         }
         Files.writeString(directory.resolve("junk"), "junk");
@@ -170,7 +170,7 @@ class ServerHostTest {
         Startup startup = new Startup(
                 dir, StartFlags.plain("lmdb", Set.of("lmdb")), config().core().cluster(), new Startup.Host() {
                     @Override
-                    public Engines engines(String backend) {
+                    public BackendOpener backends(String backend) {
                         throw new AssertionError("no engine is opened");
                     }
 
@@ -199,7 +199,7 @@ class ServerHostTest {
     }
 
     private void restoreAs(String... flags) throws Exception {
-        OfflineRestore.into(config(flags)).make(0, (engine, work) -> 1);
+        OfflineRestore.into(config(flags)).make(0, (backend, work) -> 1);
     }
 
     /** What a plug-in shows when an option that names its database is missing or wrong. */
@@ -213,7 +213,7 @@ class ServerHostTest {
             restoreAs("--data-dir=" + directory.resolve("other"));
             Files.move(directory.resolve("other/member/storage"), storage);
         } else {
-            new ServerHost(config(), WARM_UP).engines("lmdb").open(storage).close();
+            new ServerHost(config(), WARM_UP).backends("lmdb").open(storage).close();
         }
         if (source.equals("no WAL")) {
             Files.move(directory.resolve("data/member/wal"), directory.resolve("wal"));
@@ -258,7 +258,7 @@ class ServerHostTest {
         restoreAs();
         ConfiguredBackends backends = ConfiguredBackends.of(config(), BackendCatalog.load(null));
         Path live = directory.resolve("data/member/storage");
-        Engines external = Engines.verified(new FileDisk(), ignored -> backends.open("lmdb", live));
+        BackendOpener external = BackendOpener.verified(new FileDisk(), ignored -> backends.open("lmdb", live));
         assertThatThrownBy(() -> external.open(directory.resolve("new"))).hasMessageContaining("is not empty");
         external.open(live).close();
     }

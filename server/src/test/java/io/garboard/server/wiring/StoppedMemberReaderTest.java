@@ -21,8 +21,8 @@ import io.garboard.core.wal.WalOptions;
 import io.garboard.core.wal.WriteAheadLog;
 import io.garboard.etcd.rpc.PutRequest;
 import io.garboard.etcd.wire.PutResponse;
+import io.garboard.lifecycle.startup.BackendConversion;
 import io.garboard.lifecycle.startup.Bootstrap;
-import io.garboard.lifecycle.startup.EngineConversion;
 import io.garboard.lifecycle.startup.StartEnvironment;
 import io.garboard.lifecycle.startup.Startup;
 import io.garboard.server.command.Commands;
@@ -66,7 +66,7 @@ class StoppedMemberReaderTest {
         put(sample("later"), "second-key");
         copy(sample("later").root(), sample("sqlite").root());
         ConfiguredBackends backends = ScratchMember.backends(List.of());
-        EngineConversion.run(sample("sqlite"), backends.engines("lmdb"), backends.engines("sqlite"));
+        BackendConversion.run(sample("sqlite"), backends.backends("lmdb"), backends.backends("sqlite"));
     }
 
     /** An outcome is the revision or "fails", and then words of the warning or error. */
@@ -179,11 +179,11 @@ class StoppedMemberReaderTest {
     private static void put(DataDir dir, String key) throws Exception {
         ServerConfig config = ConfigLoader.validate(ConfigLoader.parse(List.of("--data-dir=" + dir.root()), Map.of()));
         ConfiguredBackends backends = OfflineRestore.backends(config);
-        Bootstrap.Result cluster = new ClusterBootstrap(config).founding();
+        Bootstrap.Result cluster = new ClusterBootstrap(config).newCluster();
         identity = cluster.identity();
         DataDirectory.open(dir).close();
         Startup startup = new Startup(
-                dir, config.startFlags("lmdb", backends.catalog().names()), cluster.settings(), backends::engines);
+                dir, config.startFlags("lmdb", backends.catalog().names()), cluster.settings(), backends::backends);
         CompletableFuture<PutResponse> done = new CompletableFuture<>();
         try (RaftMember member = RaftMember.start(
                 config.core().member(identity, cluster.settings(), dir.wal()),

@@ -1,7 +1,7 @@
 package io.garboard.microbench;
 
 import com.google.protobuf.ByteString;
-import io.garboard.core.mvcc.AnswerBudget;
+import io.garboard.core.mvcc.ResponseBudget;
 import io.garboard.etcd.rpc.RangeRequest;
 import io.garboard.spi.storage.StorageException;
 import java.io.IOException;
@@ -29,7 +29,7 @@ public class RangeAssembly {
     private static final ByteString TO = ByteString.copyFromUtf8("/registry0");
 
     private final StoreFixture fixture;
-    private final AnswerBudget.Pool answers = new AnswerBudget.Pool(1 << 30);
+    private final ResponseBudget.Pool responses = new ResponseBudget.Pool(1 << 30);
     private final SplittableRandom random = new SplittableRandom(1);
 
     public RangeAssembly() {
@@ -42,8 +42,8 @@ public class RangeAssembly {
     }
 
     private byte[] read(RangeRequest request) throws StorageException {
-        AnswerBudget budget = AnswerBudget.ofReader(answers);
-        byte[] answer = fixture.store()
+        ResponseBudget budget = ResponseBudget.ofReader(responses);
+        byte[] response = fixture.store()
                 .range(request, StoreFixture::header, null, budget)
                 .value()
                 .toByteArray();
@@ -51,7 +51,7 @@ public class RangeAssembly {
         if (giveBack != null) {
             giveBack.run();
         }
-        return answer;
+        return response;
     }
 
     @Benchmark

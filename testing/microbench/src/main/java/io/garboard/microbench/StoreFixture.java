@@ -2,13 +2,13 @@ package io.garboard.microbench;
 
 import com.google.protobuf.ByteString;
 import io.garboard.core.metrics.DurationObserver;
-import io.garboard.core.mvcc.AnswerBudget;
 import io.garboard.core.mvcc.LeaseRegistry;
 import io.garboard.core.mvcc.MvccStore;
+import io.garboard.core.mvcc.ResponseBudget;
 import io.garboard.core.mvcc.RevisionEvents;
+import io.garboard.core.storage.BackendCommitLoop;
 import io.garboard.core.storage.BufferLimits;
 import io.garboard.core.storage.BufferedStorage;
-import io.garboard.core.storage.EngineCommitLoop;
 import io.garboard.core.storage.StorageFaultListener;
 import io.garboard.core.storage.Tables;
 import io.garboard.etcd.rpc.PutRequest;
@@ -55,11 +55,12 @@ final class StoreFixture implements AutoCloseable {
         StateMachineStorageProvider provider = ServiceLoader.load(StateMachineStorageProvider.class)
                 .findFirst()
                 .orElseThrow();
-        StateMachineStorage engine = provider.open(new StorageConfig(directory, Tables.ALL, CAPACITY_BYTES, Map.of()));
+        StateMachineStorage backend = provider.open(new StorageConfig(directory, Tables.ALL, CAPACITY_BYTES, Map.of()));
         storage = new BufferedStorage(
-                engine,
+                backend,
                 BufferLimits.DEFAULT,
-                new EngineCommitLoop(DurationObserver.NONE, (failure, attempts) -> StorageFaultListener.Decision.STOP));
+                new BackendCommitLoop(
+                        DurationObserver.NONE, (failure, attempts) -> StorageFaultListener.Decision.STOP));
         store = new MvccStore(storage, NO_LEASES);
     }
 
@@ -91,7 +92,7 @@ final class StoreFixture implements AutoCloseable {
     List<RevisionEvents> apply(List<PutRequest> puts) throws StorageException {
         store.beginBatch();
         for (PutRequest put : puts) {
-            store.put(put, StoreFixture::header, AnswerBudget.ofNobody());
+            store.put(put, StoreFixture::header, ResponseBudget.ofUnusedResponse());
         }
         List<RevisionEvents> changes = store.endBatch();
         storage.applied(++index, 1);

@@ -36,11 +36,11 @@ public final class BackupDriver {
                 64,
                 "");
         task = new BackupTask(member, store, config, null, clock, timelineIds);
-        task.timelines.await(mayWrite);
+        task.timelines.setWriteCondition(mayWrite);
     }
 
     public void step() throws IOException, InterruptedException {
-        task.timelines.follow();
+        task.timelines.followLeadership();
         task.fulls.step();
         task.capture.step();
         task.upload.step();

@@ -69,7 +69,7 @@ record Admin(OperatorSimulation simulation) {
             try {
                 if (at.serves()) {
                     Member member = at.life().client();
-                    return io.garboard.core.service.Answers.<T>ask(done -> request.accept(member, done))
+                    return io.garboard.core.service.Responses.<T>ask(done -> request.accept(member, done))
                             .join();
                 }
             } catch (CompletionException | Blocking.Gone e) {
@@ -198,7 +198,7 @@ record Admin(OperatorSimulation simulation) {
                 new RandomAdapter(machine.random.split()),
                 Runnable::run);
         Restoration restoration = new Restoration(
-                machine.dir, machine.site, new ClusterBootstrap(setup.parse(flags)).founding(), environment);
+                machine.dir, machine.site, new ClusterBootstrap(setup.parse(flags)).newCluster(), environment);
         var unused = restoration.run(file, null, new Restoration.Options(false, 0), left -> {}, warning -> {});
         switchOn(setup);
     }

@@ -34,12 +34,12 @@ final class Compactor {
                 .setPhysical(random.nextBoolean())
                 .build();
         simulation.trace.add(target, "compacts", revision);
-        Answers.<CompactionResponse>ask(
+        Responses.<CompactionResponse>ask(
                 simulation,
                 target,
                 5_000_000_000L,
                 (life, callback) -> life.local().kv().compact(INTERNAL, request, callback),
-                new Answers.Outcome<>((response, error) -> {}, () -> {}),
+                new Responses.Outcome<>((response, error) -> {}, () -> {}),
                 () -> {});
     }
 }

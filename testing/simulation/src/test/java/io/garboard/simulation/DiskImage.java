@@ -5,7 +5,7 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /** A volume snapshot of a data directory, which can be put on a machine once. */
-record DiskImage(Path root, Map<Path, SimulatedFile> files, SimulatedSite.Copy engines, Histories.Id held) {
+record DiskImage(Path root, Map<Path, SimulatedFile> files, SimulatedSite.Copy backends, Histories.Id held) {
 
     static DiskImage of(Setup setup) {
         Path root = setup.machine.dir.root();
@@ -14,7 +14,7 @@ record DiskImage(Path root, Map<Path, SimulatedFile> files, SimulatedSite.Copy e
 
     /** What {@code cp -r} makes of a running member, if it reaches the backend after the WAL. */
     DiskImage withBackendOf(DiskImage later) {
-        return new DiskImage(root, files, later.engines, held);
+        return new DiskImage(root, files, later.backends, held);
     }
 
     void putOn(Setup setup) {
@@ -22,7 +22,7 @@ record DiskImage(Path root, Map<Path, SimulatedFile> files, SimulatedSite.Copy e
         Map<Path, SimulatedFile> moved = new TreeMap<>();
         files.forEach((path, file) -> moved.put(target.resolve(root.relativize(path)), file));
         setup.machine.disk.restore(target, moved);
-        setup.machine.site.restore(engines);
+        setup.machine.site.restore(backends);
         setup.held = held;
     }
 }

@@ -71,7 +71,7 @@ final class EtcdFiles {
         Files.createDirectories(file.getParent());
         Files.write(file, content);
         machine.disk.create(file).close();
-        machine.disk.forceDirectory(file.getParent());
+        machine.disk.fsyncDirectory(file.getParent());
     }
 
     private static ByteString json(ManagedMachine member) {

@@ -136,7 +136,7 @@ class ExternalMembershipTest {
     }
 
     @Test
-    void aListThatOmitsRunningVotersStopsNobody() {
+    void listThatOmitsRunningVotersStopsNoMember() {
         run(1, () -> {
             ClusterGoal.Restore setting = backUp();
             List<ManagedLife> lives =

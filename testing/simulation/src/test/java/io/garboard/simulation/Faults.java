@@ -50,7 +50,7 @@ final class Faults {
             often(3, this::failForces);
             often(1, this::fillDisk);
             often(8, this::rot);
-            often(2, this::rotEngine);
+            often(2, this::rotBackend);
             often(1, this::refuseBatches);
         }
         often(3, this::slowDisk);
@@ -63,7 +63,7 @@ final class Faults {
         if (setting.lostDisks()) {
             often(6, this::loseDisk);
             often(6, () -> simulation.rollbacks.begin(anyButOftenTheLeader()));
-            often(2, this::damageEngineAtWork);
+            often(2, this::damageBackendAtWork);
         }
         if (setting.clockJumps()) {
             often(2, this::jump);
@@ -354,14 +354,14 @@ final class Faults {
     /**
      * The engine is damaged, and sometimes the log too: the data has to come from the others, of which there must be some.
      */
-    private void rotEngine() {
+    private void rotBackend() {
         if (setting.voters() > 1 && simulation.isWhole()) {
             SimulatedMember member = anyButOftenTheLeader();
             crash(member, random.nextBoolean());
             if (member.site.rot(random)) {
                 note(member.id, "a bit of its engine flips");
                 member.damaged = true;
-                simulation.enginesRotted++;
+                simulation.backendsRotted++;
                 if (random.nextInt(4) == 0) {
                     rot(member);
                 }
@@ -369,7 +369,7 @@ final class Faults {
         }
     }
 
-    private void damageEngineAtWork() {
+    private void damageBackendAtWork() {
         SimulatedMember member = anyButOftenTheLeader();
         if (member.life != null && simulation.isWhole()) {
             note(member.id, "its engine finds damage in the next commit");

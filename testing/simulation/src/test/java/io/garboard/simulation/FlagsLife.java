@@ -19,7 +19,7 @@ import io.garboard.console.wire.MemberHealth;
 import io.garboard.console.wire.OverviewResponse;
 import io.garboard.core.backup.Workspace;
 import io.garboard.core.command.EncryptionState;
-import io.garboard.core.datadir.Engines;
+import io.garboard.core.datadir.BackendOpener;
 import io.garboard.core.datadir.Exclusion;
 import io.garboard.core.datadir.Name;
 import io.garboard.core.member.bootstrap.MemberStorage;
@@ -105,7 +105,7 @@ final class FlagsLife extends ManagedLife implements StoreBackups.Host {
                 config.core().cluster(),
                 new Startup.Host() {
                     @Override
-                    public Engines engines(String backend) {
+                    public BackendOpener backends(String backend) {
                         return machine.site;
                     }
 
@@ -199,12 +199,12 @@ final class FlagsLife extends ManagedLife implements StoreBackups.Host {
         backupAges = new BackupCheck(this::metric, peers::reports, BackupDriver.CHANGES_EVERY, this::now);
         checks.add(backupAges);
         if (managed == null) {
-            Bootstrap.followMove(
+            Bootstrap.handleAddressChange(
                     member.membership(), machine.urls, config.initialCluster().members());
             plan(member.mayHaveLostDisk() ? ManagedStartup.QUIET_NANOS : 1, "ready", this::awaitReady);
             runMember(null);
         } else {
-            backups.running(saved, member.header().getRevision());
+            backups.onMemberStarted(saved, member.header().getRevision());
             plan(1, "ready", this::awaitReady);
             runMember(managed.started(member.membership(), reason -> exitReason = reason));
         }
@@ -329,7 +329,7 @@ final class FlagsLife extends ManagedLife implements StoreBackups.Host {
     }
 
     @Override
-    public Engines engines(String backend) {
+    public BackendOpener backends(String backend) {
         return machine.site;
     }
 
@@ -339,7 +339,7 @@ final class FlagsLife extends ManagedLife implements StoreBackups.Host {
     }
 
     @Override
-    public StagedRestore beside(Path scratch, StoreBackups.Staging staging) throws IOException {
+    public StagedRestore stageWhileRunning(Path scratch, StoreBackups.Staging staging) throws IOException {
         return staging.run(new Workspace(scratch));
     }
 }

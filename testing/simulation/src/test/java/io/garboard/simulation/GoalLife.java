@@ -40,7 +40,7 @@ final class GoalLife extends ManagedLife {
     @Override
     void boot() throws IOException {
         local = new TestHost(machine.dir, machine.site)
-                .startup(ClusterSettings.found(List.of()), machine.name, machine.dropsDamagedRows, goals.get());
+                .startup(ClusterSettings.bootstrap(List.of()), machine.name, machine.dropsDamagedRows, goals.get());
         local.prepare();
         startup = new ManagedStartup(local, goals, simulation.store.of(machine), startEnvironment());
         await(startup, this::start);
@@ -50,7 +50,7 @@ final class GoalLife extends ManagedLife {
         WalIdentity identity = plan.identity();
         try {
             MemberStorage storage = local.open(plan);
-            if (!plan.settings().founders().isEmpty()) {
+            if (!plan.settings().initialMembers().isEmpty()) {
                 simulation.checks.founded(machine, identity.clusterId());
             }
             startMember(config(identity, plan.settings()), storage);

@@ -1,6 +1,6 @@
 package io.garboard.simulation;
 
-import io.garboard.core.membership.HistoryOrigin;
+import io.garboard.core.membership.ClusterOrigin;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
 final class Histories {
 
     /** @param forcedOut the members that a forced continuation has left behind */
-    record Id(long clusterId, HistoryOrigin origin, Set<Long> forcedOut, boolean ofClone) {}
+    record Id(long clusterId, ClusterOrigin origin, Set<Long> forcedOut, boolean ofClone) {}
 
     /** Whether a person has made a second cluster in this round. */
     private boolean isSplitByHand;

@@ -139,16 +139,16 @@ final class KvClient {
     }
 
     private <T extends com.google.protobuf.MessageLite> void ask(
-            Operation operation, Answers.Request<T> request, java.util.function.Consumer<T> taker) {
+            Operation operation, Responses.Request<T> request, java.util.function.Consumer<T> taker) {
         long floor = simulation.history.floor();
         long target = operation.isWrite() ? simulation.likelyLeader(random) : simulation.anyMember(random);
         simulation.trace.add(target, "asked", operation.kind + " " + operation.key + " by client " + number);
-        Answers.<T>ask(
+        Responses.<T>ask(
                 simulation,
                 target,
                 readsOnly ? 200_000_000L : 300_000_000L + random.nextLong(2_500_000_000L),
                 request,
-                new Answers.Outcome<>(
+                new Responses.Outcome<>(
                         (response, error) -> {
                             if (response != null) {
                                 taker.accept(response);
@@ -178,12 +178,12 @@ final class KvClient {
 
     private void readSerializable(String group) {
         long target = simulation.anyMember(random);
-        Answers.<RangeResponse>ask(
+        Responses.<RangeResponse>ask(
                 simulation,
                 target,
                 500_000_000L,
                 (life, callback) -> life.local().kv().range(INTERNAL, read(group, true), callback),
-                new Answers.Outcome<>(
+                new Responses.Outcome<>(
                         (response, error) -> {
                             if (response != null) {
                                 simulation.history.requireTrue(

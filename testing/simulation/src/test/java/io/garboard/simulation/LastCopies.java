@@ -52,7 +52,7 @@ final class LastCopies {
         Set<String> missing = new TreeSet<>(owed);
         for (ManagedMachine machine : machines) {
             if (!missing.isEmpty()) {
-                machine.site.onDisk().values().forEach(engine -> engine.rows().forEach(row -> found(row, missing)));
+                machine.site.onDisk().values().forEach(backend -> backend.rows().forEach(row -> found(row, missing)));
                 machine.disk.files().forEach((path, file) -> {
                     if (path.toString().endsWith(".wal")) {
                         found(file.copy(0, file.sizeBytes()), missing);

@@ -158,10 +158,10 @@ final class LastingFault {
         List<Long> able = voters.stream()
                 .filter(id -> faults.stream()
                         .noneMatch(fault -> fault.member() == id && fault.kind().disables()))
-                .filter(id -> !((hasFullEngine(id) || isSnapshotSenderFull()) && needsSnapshot(id)))
+                .filter(id -> !((hasFullBackend(id) || isSnapshotSenderFull()) && needsSnapshot(id)))
                 .toList();
         return able.stream()
-                .filter(id -> !hasFullEngine(id))
+                .filter(id -> !hasFullBackend(id))
                 .anyMatch(leader -> able.stream()
                                 .filter(id -> connected(leader, id) && !withholdsVote(id, leader))
                                 .count()
@@ -186,7 +186,7 @@ final class LastingFault {
                         .isBefore(asked.node().node().position().logEnd());
     }
 
-    private boolean hasFullEngine(long id) {
+    private boolean hasFullBackend(long id) {
         return faults.stream().anyMatch(fault -> fault.member() == id && fault.kind() == Kind.ENGINE_FULL);
     }
 

@@ -75,7 +75,7 @@ final class LeaseClient {
         long ttl = 2 + random.nextLong(3);
         long asked = simulation.schedule.nowNanos();
         Runnable again = () -> later(random.nextLong(SECOND), this::grant);
-        Answers.<LeaseGrantResponse>ask(
+        Responses.<LeaseGrantResponse>ask(
                 simulation,
                 simulation.likelyLeader(random),
                 PATIENCE,
@@ -88,7 +88,7 @@ final class LeaseClient {
                                         .setTTL(ttl)
                                         .build(),
                                 callback),
-                new Answers.Outcome<>(
+                new Responses.Outcome<>(
                         (response, error) -> {
                             if (response == null) {
                                 again.run();
@@ -111,12 +111,12 @@ final class LeaseClient {
                 .setValue(ByteString.copyFromUtf8("lease-" + lease.id))
                 .setLease(lease.id)
                 .build();
-        Answers.<PutResponse>ask(
+        Responses.<PutResponse>ask(
                 simulation,
                 simulation.likelyLeader(random),
                 PATIENCE,
                 (life, callback) -> life.local().kv().put(INTERNAL, put, callback),
-                new Answers.Outcome<>(
+                new Responses.Outcome<>(
                         (response, error) -> {
                             if (response == null) {
                                 forget.run();
@@ -144,7 +144,7 @@ final class LeaseClient {
     private void renew(Held lease) {
         long asked = simulation.schedule.nowNanos();
         Runnable again = () -> later(50_000_000, () -> renew(lease));
-        Answers.<LeaseKeepAliveResponse>ask(
+        Responses.<LeaseKeepAliveResponse>ask(
                 simulation,
                 simulation.likelyLeader(random),
                 PATIENCE,
@@ -156,7 +156,7 @@ final class LeaseClient {
                                         .setID(lease.id)
                                         .build(),
                                 callback),
-                new Answers.Outcome<>(
+                new Responses.Outcome<>(
                         (response, error) -> {
                             if (response == null) {
                                 again.run();
@@ -175,7 +175,7 @@ final class LeaseClient {
     private void revoke(Held lease) {
         lease.revoked = true;
         Runnable next = () -> later(random.nextLong(SECOND), this::grant);
-        Answers.<LeaseRevokeResponse>ask(
+        Responses.<LeaseRevokeResponse>ask(
                 simulation,
                 simulation.likelyLeader(random),
                 PATIENCE,
@@ -185,7 +185,7 @@ final class LeaseClient {
                                 INTERNAL,
                                 LeaseRevokeRequest.newBuilder().setID(lease.id).build(),
                                 callback),
-                new Answers.Outcome<>((response, error) -> next.run(), next),
+                new Responses.Outcome<>((response, error) -> next.run(), next),
                 next);
     }
 

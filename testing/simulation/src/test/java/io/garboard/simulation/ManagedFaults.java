@@ -153,8 +153,8 @@ final class ManagedFaults {
         for (ManagedMachine machine : machines) {
             if (!machine.off && !machine.dropsDamagedRows) {
                 simulation.died(machine, true, "has a corrupt row");
-                SimulatedEngine.Files engine = machine.site.current();
-                simulation.lastCopies.destroy(() -> hasRotted |= engine != null && engine.rotOldestWrite());
+                SimulatedBackend.Files backend = machine.site.current();
+                simulation.lastCopies.destroy(() -> hasRotted |= backend != null && backend.rotOldestWrite());
             }
         }
     }

@@ -151,7 +151,7 @@ final class ManagedNetwork implements PeerNetwork {
 
     /** Whether the receiver turns this member away, because it has run before and has no history. */
     private boolean isLostTo(ManagedNetwork receiver) {
-        return !handler.hasHistory() && receiver.handler.isStarted(id());
+        return !handler.hasLeaderEntry() && receiver.handler.isStarted(id());
     }
 
     /** The rule of the proxy's {@code Whereabouts}: the process at the listed address keeps its place. */
@@ -225,15 +225,16 @@ final class ManagedNetwork implements PeerNetwork {
     private void handshake(long memberId, String url, ManagedLife other) {
         PeerHandler receiver = other.network.handler;
         receiver.calledAsMember(
-                url.substring("https://".length()), listedUrls(memberId).contains(url) && handler.misses(memberId));
+                url.substring("https://".length()),
+                listedUrls(memberId).contains(url) && handler.expectsMember(memberId));
         if (!isPeer(other) || receiver.isForcedOut(id())) {
             other.turnedAway();
         } else if (receiver.isRemoved(id())) {
             handler.removed(memberId);
         } else if (other.network.id() == memberId && isLostTo(other.network)) {
-            handler.lostHistory(memberId);
+            handler.reportDataLost(memberId);
         } else if (other.network.id() == memberId && !isCloneTo(other.network)) {
-            receiver.introduced(new PeerAddress(id(), life.machine.urls));
+            receiver.peerConnected(new PeerAddress(id(), life.machine.urls));
             if (!listedUrls(id()).isEmpty() && !listedUrls(id()).equals(life.machine.urls)) {
                 other.network.follow(id(), life.machine.urls);
             }
@@ -254,7 +255,7 @@ final class ManagedNetwork implements PeerNetwork {
     }
 
     @Override
-    public void members(List<PeerAddress> others) {
+    public void setPeers(List<PeerAddress> others) {
         addresses = others;
     }
 
@@ -296,10 +297,10 @@ final class ManagedNetwork implements PeerNetwork {
         other.plan(
                 delay(),
                 "called",
-                () -> other.network.handler.called(from, request, new PeerCallback() {
+                () -> other.network.handler.handleRequest(from, request, new PeerCallback() {
                     @Override
-                    public void answer(PeerResponse response) {
-                        once.accept(() -> callback.answer(response));
+                    public void pending(PeerResponse response) {
+                        once.accept(() -> callback.pending(response));
                     }
 
                     @Override

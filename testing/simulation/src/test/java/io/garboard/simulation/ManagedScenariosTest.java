@@ -106,7 +106,7 @@ class ManagedScenariosTest {
     }
 
     @Test
-    void aQuarantinedEngineStaysUntilItIsRebuilt() {
+    void aQuarantinedBackendStaysUntilItIsRebuilt() {
         onThreeMembers(false, () -> {
             simulation.runFor(60 * SECOND);
             ManagedMachine victim = members.get(0);
@@ -114,7 +114,7 @@ class ManagedScenariosTest {
             simulation.died(victim, true, "has a corrupt row");
             simulation.lastCopies.destroy(() -> victim.site.current().rotOldestWrite());
             simulation.runFor(60 * SECOND);
-            assertThat(victim.copies()).anyMatch(KeptCopy::hasEngine);
+            assertThat(victim.copies()).anyMatch(KeptCopy::hasBackend);
             simulation.cuts.clear();
         });
     }
@@ -223,7 +223,7 @@ class ManagedScenariosTest {
     }
 
     @Test
-    void anEmptyMemberThatIsCalledBeginsNoClusterThoughItsFlagsNameNobodyElse() {
+    void emptyMemberContactedByPeersDoesNotBootstrapEvenIfConfiguredAlone() {
         onThreeMembers(false, () -> {
             ManagedMachine first = members.get(0);
             ClusterGoal ofThree = first.goal;

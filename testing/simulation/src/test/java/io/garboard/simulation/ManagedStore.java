@@ -68,7 +68,7 @@ final class ManagedStore {
     Backups of(ManagedMachine machine) {
         return new Backups() {
             @Override
-            public StoredBackups furthest(long ownRevision) {
+            public StoredBackups newestInOwnLineage(long ownRevision) {
                 return StoredBackups.newBuilder().setListed(true).build();
             }
 
@@ -78,7 +78,7 @@ final class ManagedStore {
                     return Listing.unknown("connection refused");
                 }
                 return new Listing(
-                        keys == null ? Histories.NONE : hasRival ? Histories.SEVERAL : Histories.ONE,
+                        keys == null ? Lineages.NONE : hasRival ? Lineages.SEVERAL : Lineages.ONE,
                         "",
                         Set.copyOf(restoreIds),
                         setting != null && (setting.revision() > revisionMax || rejected.contains(setting))
@@ -147,7 +147,7 @@ final class ManagedStore {
 
     private void fill(ManagedMachine machine, WalIdentity identity) throws IOException, StorageException {
         RandomAdapter random = new RandomAdapter(machine.random.split());
-        try (StateMachineStorage engine = machine.site.open(machine.dir.path(Name.STORAGE))) {
+        try (StateMachineStorage backend = machine.site.open(machine.dir.path(Name.STORAGE))) {
             WriteBatch batch = new WriteBatch();
             long revision = 1;
             for (String key : keys) {
@@ -166,9 +166,9 @@ final class ManagedStore {
                                 .array(),
                         row.toByteArray());
             }
-            engine.commit(batch);
-            WalBinding.create(engine, new Markers.Wal(machine.disk, machine.dir.wal()), random);
-            LogBootstrap.begin(engine);
+            backend.commit(batch);
+            WalBinding.create(backend, new Markers.Wal(machine.disk, machine.dir.wal()), random);
+            LogBootstrap.initializeRestored(backend);
         }
         MembershipChange founder = MembershipChange.newBuilder()
                 .setMemberId(identity.memberId())

@@ -102,7 +102,7 @@ final class MemberLife implements SimulatedThreads.Planner {
         while (true) {
             Startup.Plan plan = startup.next();
             try {
-                MemberStorage engines = startup.open(plan);
+                MemberStorage backends = startup.open(plan);
                 Bootstrap.Result bootstrapped = Bootstrap.run(
                         plan.identity(),
                         plan.settings(),
@@ -111,7 +111,7 @@ final class MemberLife implements SimulatedThreads.Planner {
                         peers.directory());
                 MemberConfig config = settings.of(bootstrapped.identity().memberId(), bootstrapped.settings());
                 return RaftMember.start(
-                        config, environment, engines, AutoCompaction.off(), MemberObservers.NONE, this::halt);
+                        config, environment, backends, AutoCompaction.off(), MemberObservers.NONE, this::halt);
             } catch (IOException | StorageException e) {
                 if (!startup.recovers(e)) {
                     throw e;
@@ -202,12 +202,12 @@ final class MemberLife implements SimulatedThreads.Planner {
     }
 
     long moves(LeadershipMove reason) {
-        return node == null ? 0 : node.node().moves(reason);
+        return node == null ? 0 : node.node().leadershipMoves(reason);
     }
 
     /** This member finds another's port closed, rightly or not. */
     void refusedBy(long memberId) {
-        after(member.random.nextLong(50_000_000), "refused", () -> node().node().exited(memberId));
+        after(member.random.nextLong(50_000_000), "refused", () -> node().node().reportPeerExited(memberId));
     }
 
     boolean hasEnded() {
@@ -383,7 +383,7 @@ final class MemberLife implements SimulatedThreads.Planner {
             }
             if (handler.isRemoved(message.from())) {
                 turnedAway(message.from());
-            } else if (handler.hasHistory() || peers.hasStream(message.from())) {
+            } else if (handler.hasLeaderEntry() || peers.hasStream(message.from())) {
                 // Else it was on its way to a process that had a disk.
                 handler.receive(message);
             }

@@ -47,7 +47,7 @@ final class MemberSettings {
             founders.add(new ClusterMember(id, "", List.of(url(id)), List.of(), false));
             idsByUrl.put(url(id), id);
         }
-        // Faults.rotEngine relies on startup finding the damage, so that only one member has any at a time.
+        // Faults.rotBackend relies on startup finding the damage, so that only one member has any at a time.
         this.checkpointRows = setting.diskFaults() ? Integer.MAX_VALUE : 30;
         this.strict = random.nextInt(4) == 0;
         this.preVote = random.nextInt(4) != 0;
@@ -111,7 +111,7 @@ final class MemberSettings {
     }
 
     ClusterSettings rules(long id) {
-        ClusterSettings rules = ClusterSettings.found(List.of()).withRules(strict, 2);
+        ClusterSettings rules = ClusterSettings.bootstrap(List.of()).withRules(strict, 2);
         return id == survivorId ? rules.forcedNew() : rules;
     }
 

@@ -183,14 +183,14 @@ final class Operator {
         return unanswered == 0;
     }
 
-    private <T extends com.google.protobuf.MessageLite> void ask(long target, Answers.Request<T> request) {
+    private <T extends com.google.protobuf.MessageLite> void ask(long target, Responses.Request<T> request) {
         unanswered++;
-        Answers.<T>ask(
+        Responses.<T>ask(
                 simulation,
                 target,
                 10 * SECOND,
                 request,
-                new Answers.Outcome<>(
+                new Responses.Outcome<>(
                         (response, error) -> {
                             unanswered--;
                             changes += response == null ? 0 : 1;

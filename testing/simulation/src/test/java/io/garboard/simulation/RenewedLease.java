@@ -28,12 +28,12 @@ final class RenewedLease {
     void start() {
         LeaseGrantRequest grant =
                 LeaseGrantRequest.newBuilder().setID(ID).setTTL(TTL_SECONDS).build();
-        Answers.<LeaseGrantResponse>ask(
+        Responses.<LeaseGrantResponse>ask(
                 simulation,
                 memberId,
                 PAUSE_NANOS,
                 (life, callback) -> life.local().lease().grant(INTERNAL, grant, callback),
-                new Answers.Outcome<>(
+                new Responses.Outcome<>(
                         (response, error) -> {
                             if (response != null) {
                                 renew();
@@ -46,12 +46,12 @@ final class RenewedLease {
     private void renew() {
         LeaseKeepAliveRequest request =
                 LeaseKeepAliveRequest.newBuilder().setID(ID).build();
-        Answers.<LeaseKeepAliveResponse>ask(
+        Responses.<LeaseKeepAliveResponse>ask(
                 simulation,
                 memberId,
                 PATIENCE_NANOS,
                 (life, callback) -> life.local().lease().keepAlive(INTERNAL, request, callback),
-                new Answers.Outcome<>(
+                new Responses.Outcome<>(
                         (response, error) -> {
                             if (!stopped) {
                                 require(

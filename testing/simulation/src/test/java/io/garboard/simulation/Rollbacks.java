@@ -20,13 +20,13 @@ final class Rollbacks {
     private static final long MILLI = 1_000_000L;
 
     private record Copy(
-            Map<Path, SimulatedFile> wal, long lastIndex, Map<Path, SimulatedFile> data, SimulatedSite.Copy engines) {}
+            Map<Path, SimulatedFile> wal, long lastIndex, Map<Path, SimulatedFile> data, SimulatedSite.Copy backends) {}
 
     private final Simulation simulation;
     private final SplittableRandom random;
 
-    int ofEngines;
-    int ofWalsBehindTheEngine;
+    int ofBackends;
+    int ofWalsBehindTheBackend;
     int unnoticed;
 
     Rollbacks(Simulation simulation, SplittableRandom random) {
@@ -70,17 +70,17 @@ final class Rollbacks {
             return;
         }
         int kind = random.nextInt(3);
-        boolean isEngineAhead = MemberDriver.storage(life.local()).durableIndex() > copy.lastIndex()
+        boolean isBackendAhead = MemberDriver.storage(life.local()).durableIndex() > copy.lastIndex()
                 && !member.disk.files().containsKey(member.dir.path(Name.INSTALL));
         RaftPosition promised = life.node().node().position();
         List<Long> voters = simulation.voters();
         simulation.died(member, true, "the machine stops, to be rolled back");
         if (kind == 0) {
             restoreData(member, copy);
-            ofEngines++;
-        } else if (kind == 1 && isEngineAhead) {
+            ofBackends++;
+        } else if (kind == 1 && isBackendAhead) {
             restoreWal(member, copy);
-            ofWalsBehindTheEngine++;
+            ofWalsBehindTheBackend++;
         } else {
             member.off = true;
             simulation.schedule.after(random.nextLong(1500 * MILLI), () -> {
@@ -123,6 +123,6 @@ final class Rollbacks {
         simulation.trace.add(member.id, "FAULT", "its engine is rolled back");
         member.damaged = true;
         member.disk.restore(MemberLife.DATA, copy.data());
-        member.site.restore(copy.engines());
+        member.site.restore(copy.backends());
     }
 }

@@ -10,7 +10,7 @@ import java.util.List;
 record SimulatedDirectory(Simulation simulation, SimulatedMember caller) implements PeerDirectory {
 
     /** No peer is reachable, or the one that answered does not know the caller yet. */
-    static final class NoAnswer extends IOException {
+    static final class NoResponse extends IOException {
         private static final long serialVersionUID = 1L;
     }
 
@@ -25,7 +25,7 @@ record SimulatedDirectory(Simulation simulation, SimulatedMember caller) impleme
                 return new RemoteCluster(MemberSettings.CLUSTER_ID, handler.clusterMembers(), handler.progress());
             }
         }
-        throw new NoAnswer();
+        throw new NoResponse();
     }
 
     private boolean isReachable(long id) {

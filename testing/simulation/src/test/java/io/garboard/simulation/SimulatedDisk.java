@@ -289,7 +289,7 @@ final class SimulatedDisk implements Disk {
     }
 
     @Override
-    public void forceDirectory(Path directory) throws IOException {
+    public void fsyncDirectory(Path directory) throws IOException {
         operation(true);
         spentNanos = Math.max(spentNanos + forceNanos, hangNanos.getAsLong());
         unforcedNames.forEach(change -> change.applyTo(durableNames));
@@ -343,7 +343,7 @@ final class SimulatedDisk implements Disk {
         }
 
         @Override
-        public void force() throws IOException {
+        public void fsync() throws IOException {
             checkBoot();
             operation(true);
             spentNanos = Math.max(spentNanos + forceNanos, hangNanos.getAsLong());

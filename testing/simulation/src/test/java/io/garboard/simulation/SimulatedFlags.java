@@ -21,7 +21,7 @@ record SimulatedFlags(MemberSettings settings, long memberId) implements Bootstr
     }
 
     @Override
-    public Bootstrap.Result founding() {
+    public Bootstrap.Result newCluster() {
         return new Bootstrap.Result(
                 new WalIdentity(MemberSettings.CLUSTER_ID, memberId),
                 settings.rules(memberId).forFirstStart(settings.founders(), List.of()));
@@ -32,6 +32,6 @@ record SimulatedFlags(MemberSettings settings, long memberId) implements Bootstr
         return cluster.members().stream()
                 .filter(member -> member.id() == memberId)
                 .findFirst()
-                .orElseThrow(SimulatedDirectory.NoAnswer::new);
+                .orElseThrow(SimulatedDirectory.NoResponse::new);
     }
 }

@@ -61,8 +61,8 @@ final class SimulatedPeers implements PeerNetwork {
                 } else if (theirs != null && theirs.isRemoved(member.id)) {
                     mine.removed(memberId);
                     return;
-                } else if (theirs != null && theirs.isStarted(member.id) && !mine.hasHistory()) {
-                    mine.lostHistory(memberId);
+                } else if (theirs != null && theirs.isStarted(member.id) && !mine.hasLeaderEntry()) {
+                    mine.reportDataLost(memberId);
                     simulation.supervisor.toldOfLostData(member);
                     return;
                 }
@@ -78,7 +78,7 @@ final class SimulatedPeers implements PeerNetwork {
     }
 
     @Override
-    public void members(List<PeerAddress> others) {
+    public void setPeers(List<PeerAddress> others) {
         // Everybody is reached by id here.
     }
 
@@ -110,10 +110,10 @@ final class SimulatedPeers implements PeerNetwork {
         PeerHandler theirs = other == null ? null : other.handler;
         PeerHandler mine = handler;
         if (mine == null || theirs == null) {
-            return mine != null && mine.hasHistory();
+            return mine != null && mine.hasLeaderEntry();
         }
-        return (mine.hasHistory() || !theirs.isStarted(member.id))
-                && (theirs.hasHistory() || !mine.isStarted(memberId));
+        return (mine.hasLeaderEntry() || !theirs.isStarted(member.id))
+                && (theirs.hasLeaderEntry() || !mine.isStarted(memberId));
     }
 
     /** Nothing listens there: the line tells, sooner or later. */
@@ -143,7 +143,7 @@ final class SimulatedPeers implements PeerNetwork {
 
     @Override
     public void call(long memberId, PeerRequest request, long timeoutMillis, PeerCallback callback) {
-        OneAnswer once = new OneAnswer(life, callback);
+        OneResponse once = new OneResponse(life, callback);
         life.after(timeoutMillis * MILLI, "call", () -> once.fail(PeerFailure.TIMEOUT));
         simulation.schedule.after(delay(), () -> {
             SimulatedPeers other = peer(memberId);
@@ -155,15 +155,15 @@ final class SimulatedPeers implements PeerNetwork {
         });
     }
 
-    private void called(long from, PeerRequest request, OneAnswer asker) {
+    private void called(long from, PeerRequest request, OneResponse asker) {
         life.run("called", () -> {
             PeerHandler mine = handler;
             if (mine == null) {
                 return;
             }
-            mine.called(from, request, new PeerCallback() {
+            mine.handleRequest(from, request, new PeerCallback() {
                 @Override
-                public void answer(PeerResponse response) {
+                public void pending(PeerResponse response) {
                     back(() -> asker.answer(response));
                 }
 
@@ -184,18 +184,18 @@ final class SimulatedPeers implements PeerNetwork {
     }
 
     /** Hands the first outcome on, unless the asker has died. */
-    private static final class OneAnswer {
+    private static final class OneResponse {
         private final MemberLife asker;
         private final PeerCallback callback;
         private boolean given;
 
-        OneAnswer(MemberLife asker, PeerCallback callback) {
+        OneResponse(MemberLife asker, PeerCallback callback) {
             this.asker = asker;
             this.callback = callback;
         }
 
         void answer(PeerResponse response) {
-            once(() -> callback.answer(response));
+            once(() -> callback.pending(response));
         }
 
         void fail(PeerFailure failure) {

@@ -1,7 +1,7 @@
 package io.garboard.simulation;
 
+import io.garboard.core.datadir.BackendOpener;
 import io.garboard.core.datadir.DataDir;
-import io.garboard.core.datadir.Engines;
 import io.garboard.core.datadir.Name;
 import io.garboard.core.storage.VerifiedStorage;
 import io.garboard.core.wal.MarkerFiles;
@@ -17,7 +17,7 @@ import java.util.TreeMap;
  * A machine's engines, which outlive its processes. They share the disk's faults with the log: a crash that was ordered may
  * hit any change made here, and a disk that fails takes no batch either. A file in an engine's directory names it.
  */
-final class SimulatedSite implements Engines {
+final class SimulatedSite implements BackendOpener {
 
     private static final String NAME = "engine-";
 
@@ -26,14 +26,14 @@ final class SimulatedSite implements Engines {
 
     private final SimulatedDisk disk;
     private final Path current;
-    private final Map<String, SimulatedEngine.Files> engines = new TreeMap<>();
+    private final Map<String, SimulatedBackend.Files> backends = new TreeMap<>();
     private int created;
     private boolean refusing;
     private boolean failsNextCommit;
     private boolean fsyncsFailing;
 
     /** A volume snapshot. */
-    record Copy(Map<String, SimulatedEngine.Files> engines) {}
+    record Copy(Map<String, SimulatedBackend.Files> backends) {}
 
     SimulatedSite(SimulatedDisk disk, DataDir dir) {
         this.current = dir.path(Name.STORAGE);
@@ -52,12 +52,12 @@ final class SimulatedSite implements Engines {
 
     /** The machine stops: each engine loses some of the last batches that were not synced. */
     void crash(SplittableRandom random) {
-        engines.values().forEach(files -> files.crash(random));
+        backends.values().forEach(files -> files.crash(random));
     }
 
     /** A row changes on disk; returns whether there was one. The next process to read it notices. */
     boolean rot(SplittableRandom random) {
-        SimulatedEngine.Files files = current();
+        SimulatedBackend.Files files = current();
         return files != null && files.rot(random);
     }
 
@@ -70,7 +70,7 @@ final class SimulatedSite implements Engines {
         return failsNextCommit;
     }
 
-    void reportDamage(SimulatedEngine.Files files) throws StorageException {
+    void reportDamage(SimulatedBackend.Files files) throws StorageException {
         if (failsNextCommit && files.equals(current())) {
             throw StorageException.damage("the list of free pages is corrupt");
         }
@@ -82,47 +82,47 @@ final class SimulatedSite implements Engines {
     }
 
     Copy copy() {
-        Map<String, SimulatedEngine.Files> copies = new TreeMap<>();
+        Map<String, SimulatedBackend.Files> copies = new TreeMap<>();
         onDisk().forEach((name, files) -> copies.put(name, files.duplicate()));
         return new Copy(copies);
     }
 
     /** The engines that have not been deleted. */
-    Map<String, SimulatedEngine.Files> onDisk() {
-        Map<String, SimulatedEngine.Files> found = new TreeMap<>();
+    Map<String, SimulatedBackend.Files> onDisk() {
+        Map<String, SimulatedBackend.Files> found = new TreeMap<>();
         for (Path file : disk.files().keySet()) {
             String name = file.getFileName().toString();
-            if (engines.containsKey(name) && disk.files().containsKey(file.resolveSibling(ROWS))) {
-                found.put(name, engines.get(name));
+            if (backends.containsKey(name) && disk.files().containsKey(file.resolveSibling(ROWS))) {
+                found.put(name, backends.get(name));
             }
         }
         return found;
     }
 
     /** Null if there is none. */
-    SimulatedEngine.Files current() {
+    SimulatedBackend.Files current() {
         return at(current);
     }
 
-    private SimulatedEngine.Files at(Path directory) {
+    private SimulatedBackend.Files at(Path directory) {
         return disk.list(directory).stream()
-                .filter(engines::containsKey)
-                .map(engines::get)
+                .filter(backends::containsKey)
+                .map(backends::get)
                 .findFirst()
                 .orElse(null);
     }
 
     void restore(Copy copy) {
-        engines.clear();
-        engines.putAll(copy.engines());
+        backends.clear();
+        backends.putAll(copy.backends());
         // The copy may be another machine's.
-        engines.keySet()
+        backends.keySet()
                 .forEach(name -> created = Math.max(created, Integer.parseInt(name.substring(NAME.length())) + 1));
     }
 
     /** Everything is gone. */
     void wipe() {
-        engines.clear();
+        backends.clear();
     }
 
     @Override
@@ -131,7 +131,7 @@ final class SimulatedSite implements Engines {
         try {
             if (at(directory) == null) {
                 String name = NAME + created++;
-                engines.put(name, new SimulatedEngine.Files());
+                backends.put(name, new SimulatedBackend.Files());
                 disk.create(directory.resolve(ROWS)).close();
                 new MarkerFiles(disk, directory).add(name);
             } else if (!disk.list(directory).contains(ROWS)) {
@@ -143,7 +143,7 @@ final class SimulatedSite implements Engines {
         } catch (IOException e) {
             throw new StorageException(StorageException.Kind.CORRUPT, "the engine's disk fails: " + e, e);
         }
-        return VerifiedStorage.of(new SimulatedEngine(at(directory), this));
+        return VerifiedStorage.of(new SimulatedBackend(at(directory), this));
     }
 
     /** Before a batch or a sync. */

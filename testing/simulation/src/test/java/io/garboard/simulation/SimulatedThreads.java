@@ -53,7 +53,7 @@ final class SimulatedThreads implements MemberThreads {
                 throw new RejectedExecutionException(name);
             }
             waiting.add(task);
-            planner.soon(name, this::help);
+            planner.soon(name, this::tryRunNext);
         }
 
         @Override
@@ -66,7 +66,7 @@ final class SimulatedThreads implements MemberThreads {
         }
 
         @Override
-        public boolean help() {
+        public boolean tryRunNext() {
             Runnable next = waiting.poll();
             if (next == null) {
                 return false;
@@ -76,7 +76,7 @@ final class SimulatedThreads implements MemberThreads {
         }
 
         @Override
-        public boolean mayBeWaitedFor() {
+        public boolean hasOwnThreads() {
             return false;
         }
 
@@ -88,7 +88,7 @@ final class SimulatedThreads implements MemberThreads {
         @Override
         public void close(long patienceMillis) {
             closed = true;
-            while (help()) {
+            while (tryRunNext()) {
                 // The next one.
             }
         }

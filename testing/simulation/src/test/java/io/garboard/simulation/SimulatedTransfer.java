@@ -153,7 +153,7 @@ final class SimulatedTransfer {
         MemberLife other = to;
         SnapshotReceiver target = receiver;
         if (other != null && target != null) {
-            other.run("broken", () -> target.broken(reason));
+            other.run("broken", () -> target.abort(reason));
         }
         fail(reason);
     }

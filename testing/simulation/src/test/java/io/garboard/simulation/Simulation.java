@@ -73,7 +73,7 @@ final class Simulation {
     int repairs;
     int lastingFaults;
     int quorumsLost;
-    int enginesRotted;
+    int backendsRotted;
     int damagesFoundAtWork;
 
     /** @param runNanos how long faults go on; 0: as the seed has it */
@@ -229,12 +229,12 @@ final class Simulation {
         long revision = truth.lastRevision();
         boolean[] written = new boolean[1];
         for (int i = 0; i < 20 && !written[0]; i++) {
-            Answers.<PutResponse>ask(
+            Responses.<PutResponse>ask(
                     this,
                     survivor.id,
                     SECOND,
                     (life, callback) -> life.local().kv().put(INTERNAL, LAST_PUT, callback),
-                    new Answers.Outcome<>((response, error) -> written[0] |= response != null, () -> {}),
+                    new Responses.Outcome<>((response, error) -> written[0] |= response != null, () -> {}),
                     () -> {});
             runFor(SECOND);
         }

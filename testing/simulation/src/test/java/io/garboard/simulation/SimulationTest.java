@@ -9,7 +9,7 @@ class SimulationTest {
     private static final int SEEDS = Boolean.getBoolean("thorough") ? 60 : 6;
 
     @Test
-    void everySeedHoldsWhatMustHold() {
+    void invariantsHoldForEverySeed() {
         Tally tally = new Tally();
         assertThat(Seeds.run(Long.getLong("seed", 1), Integer.getInteger("seeds", SEEDS), 0, 2, false, tally))
                 .isEmpty();

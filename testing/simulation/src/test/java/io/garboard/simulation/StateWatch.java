@@ -6,10 +6,10 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.garboard.core.member.MemberDriver;
 import io.garboard.core.member.RaftMember;
-import io.garboard.core.mvcc.AnswerBudget;
 import io.garboard.core.mvcc.Event;
 import io.garboard.core.mvcc.EventHistory.Batch;
 import io.garboard.core.mvcc.MvccStore;
+import io.garboard.core.mvcc.ResponseBudget;
 import io.garboard.core.mvcc.Result;
 import io.garboard.core.mvcc.RevisionEvents;
 import io.garboard.core.storage.RowReader;
@@ -97,7 +97,7 @@ final class StateWatch {
                 all,
                 revision -> ResponseHeader.newBuilder().setRevision(revision).build(),
                 null,
-                AnswerBudget.ofReader(new AnswerBudget.Pool(1 << 30)));
+                ResponseBudget.ofReader(new ResponseBudget.Pool(1 << 30)));
         require(keys.isOk(), who + " cannot be read: " + keys.error());
         long hash = keys.value().getKvsList().hashCode();
         hash = hash * 31 + keys.value().getHeader().getRevision();

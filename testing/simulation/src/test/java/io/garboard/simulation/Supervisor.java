@@ -44,8 +44,8 @@ final class Supervisor {
         simulation.died(member, false, "refuses to start: " + message);
         boolean expected = (reason instanceof StorageException e && e.kind() == StorageException.Kind.FULL)
                 || (message.contains("free some space") && member.disk.usableBytes(MemberLife.WAL) < Long.MAX_VALUE)
-                || reason instanceof SimulatedDirectory.NoAnswer
-                || reason.getCause() instanceof SimulatedDirectory.NoAnswer
+                || reason instanceof SimulatedDirectory.NoResponse
+                || reason.getCause() instanceof SimulatedDirectory.NoResponse
                 || (member.damaged && message.contains("repaired at the first start at which all other members"))
                 || (reason.getCause() instanceof WalCorruptException
                         ? member.mend != null

@@ -25,14 +25,14 @@ final class Tally {
         }
         add("lost disks", simulation.lostDisks);
         add("restarts after an exclusion", simulation.supervisor.restartsAfterExclusion);
-        add("engines rolled back", simulation.rollbacks.ofEngines);
-        add("WALs rolled back behind the engine", simulation.rollbacks.ofWalsBehindTheEngine);
+        add("engines rolled back", simulation.rollbacks.ofBackends);
+        add("WALs rolled back behind the engine", simulation.rollbacks.ofWalsBehindTheBackend);
         add("WALs rolled back unnoticed", simulation.rollbacks.unnoticed);
         add("engines damaged at work", simulation.damagesFoundAtWork);
         add("quorums lost", simulation.quorumsLost);
         add("lasting faults", simulation.lastingFaults);
         add("upgrades", simulation.upgrade.isOver ? 1 : 0);
-        add("engines damaged", simulation.enginesRotted);
+        add("engines damaged", simulation.backendsRotted);
         add("logs repaired", simulation.repairs);
         add("stored indexes taken up", simulation.storedIndexes);
         add("installs carried through at start", snapshots.carriedThrough);

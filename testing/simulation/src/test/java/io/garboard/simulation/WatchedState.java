@@ -47,8 +47,8 @@ final class WatchedState implements StateMachine {
     }
 
     @Override
-    public void keepWal() throws IOException {
-        state.keepWal();
+    public void keepWalCopy() throws IOException {
+        state.keepWalCopy();
     }
 
     @Override

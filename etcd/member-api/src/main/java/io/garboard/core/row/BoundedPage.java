@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Keeps the first rows of a page, at least one, and drops the rest. etcd limits a page only by its number of rows. */
-public final class BoundedPage implements AnswerBuffer {
+public final class BoundedPage implements ResponseBuffer {
     private final long bytesMax;
 
     private final List<byte[]> rows = new ArrayList<>();

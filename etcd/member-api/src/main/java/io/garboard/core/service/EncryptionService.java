@@ -72,16 +72,16 @@ public interface EncryptionService {
      *
      * @param done called once, on any thread, within a few seconds; must not block
      */
-    void ask(Consumer<List<MemberAnswer>> done);
+    void ask(Consumer<List<MemberResponse>> done);
 
     /**
      * One member's result in a poll of the encryption status.
      *
      * @param self whether this is the member that polled
-     * @param answer null if the member is unreachable, or too old to support the request
+     * @param response null if the member is unreachable, or too old to support the request
      */
-    record MemberAnswer(
-            ClusterMember member, boolean self, @Nullable PeerEncryptionResponse answer) {
+    record MemberResponse(
+            ClusterMember member, boolean self, @Nullable PeerEncryptionResponse response) {
 
         /** Returns the member's name, or its hexadecimal id if it has no name yet. */
         public String name() {

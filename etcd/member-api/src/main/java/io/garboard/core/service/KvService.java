@@ -1,6 +1,6 @@
 package io.garboard.core.service;
 
-import io.garboard.core.row.AnswerBuffer;
+import io.garboard.core.row.ResponseBuffer;
 import io.garboard.etcd.rpc.CompactionRequest;
 import io.garboard.etcd.rpc.CompactionResponse;
 import io.garboard.etcd.rpc.DeleteRangeRequest;
@@ -30,7 +30,7 @@ public interface KvService {
     default void range(
             RequestContext context,
             RangeRequest request,
-            AnswerBuffer buffer,
+            ResponseBuffer buffer,
             ResponseCallback<RangeResponse> callback) {
         range(context, request, callback);
     }

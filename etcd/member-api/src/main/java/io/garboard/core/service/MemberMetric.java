@@ -20,7 +20,9 @@ public enum MemberMetric {
             Type.GAUGE, "etcd_server_learner_promote_successes", "Learners promoted while this member leads."),
     /** Whether a snapshot from the leader is being received, built or installed. */
     TAKES_SNAPSHOT(
-            Type.GAUGE, "etcd_server_snapshot_apply_in_progress_total", "1 while the leader's snapshot is being received or installed."),
+            Type.GAUGE,
+            "etcd_server_snapshot_apply_in_progress_total",
+            "1 while the leader's snapshot is being received or installed."),
     SLOW_APPLIES(Type.COUNTER, "etcd_server_slow_apply_total", "Slow apply requests."),
     SLOW_READ_INDEXES(Type.COUNTER, "etcd_server_slow_read_indexes_total", "Slow pending read indexes."),
     READ_INDEXES_FAILED(Type.COUNTER, "etcd_server_read_indexes_failed_total", "Failed read indexes seen."),
@@ -62,8 +64,7 @@ public enum MemberMetric {
             "Suggested container memory limit, with room for twice the current keys."),
     WAL_STALLED(Type.GAUGE, "garboard_wal_stalled", "1 while a WAL fsync takes longer than an election timeout."),
     APPLY_STALLED(Type.GAUGE, "garboard_apply_stalled", "1 while the backend accepts no writes."),
-    ENGINE_REBUILDING(
-            Type.GAUGE, "garboard_engine_rebuilding", "1 while a corrupt backend is being rebuilt."),
+    ENGINE_REBUILDING(Type.GAUGE, "garboard_engine_rebuilding", "1 while a corrupt backend is being rebuilt."),
     ENGINE_REPLACED(
             Type.GAUGE,
             "garboard_engine_replaced",
@@ -74,7 +75,9 @@ public enum MemberMetric {
             "Corrupt rows found by the last full scan of the backend, in a single-member cluster."),
     LOG_REPAIRED(Type.GAUGE, "garboard_log_repaired", "1 if the WAL was corrupt when this process started."),
     LOG_LACKS_ENTRIES(
-            Type.GAUGE, "garboard_log_lacks_entries", "1 while WAL entries that the disk lost have yet to be recovered from peers.");
+            Type.GAUGE,
+            "garboard_log_lacks_entries",
+            "1 while WAL entries that the disk lost have yet to be recovered from peers.");
 
     public enum Type {
         GAUGE,

@@ -24,7 +24,7 @@ public final class RequestContext {
     private final long id;
     private final Caller caller;
     private final long timeoutNanos;
-    private final AnswerRoom room;
+    private final ResponseRoom room;
     private final Credentials credentials;
     private volatile int state;
     private volatile long executingNanos;
@@ -36,7 +36,7 @@ public final class RequestContext {
      * @param id identifies the request in log messages; 0 for internal requests
      * @param timeoutNanos how long from now the caller waits; {@link Long#MAX_VALUE} if it set no deadline
      */
-    public RequestContext(long id, Caller caller, long timeoutNanos, AnswerRoom room, Credentials credentials) {
+    public RequestContext(long id, Caller caller, long timeoutNanos, ResponseRoom room, Credentials credentials) {
         this.id = id;
         this.caller = caller;
         this.timeoutNanos = timeoutNanos;
@@ -46,12 +46,12 @@ public final class RequestContext {
 
     /** Creates a context without credentials and without backpressure on responses. */
     public RequestContext(long id, Caller caller, long timeoutNanos) {
-        this(id, caller, timeoutNanos, AnswerRoom.UNLIMITED, Credentials.NONE);
+        this(id, caller, timeoutNanos, ResponseRoom.UNLIMITED, Credentials.NONE);
     }
 
     /** Returns a context with the same identity but no deadline, for work that must outlive this request. */
     public RequestContext detached() {
-        return new RequestContext(id, caller, Long.MAX_VALUE, AnswerRoom.UNLIMITED, credentials);
+        return new RequestContext(id, caller, Long.MAX_VALUE, ResponseRoom.UNLIMITED, credentials);
     }
 
     public long id() {
@@ -85,7 +85,7 @@ public final class RequestContext {
     }
 
     /** Returns the backpressure check that a read must pass before it builds its response. */
-    public AnswerRoom room() {
+    public ResponseRoom room() {
         return room;
     }
 

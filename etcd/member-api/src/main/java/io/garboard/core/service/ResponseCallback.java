@@ -42,9 +42,9 @@ public interface ResponseCallback<T> {
         }
     }
 
-    /** Returns a callback that converts its response with {@code form}, and forwards the outcome to this one. */
-    default <S> ResponseCallback<S> map(Function<? super S, ? extends T> form) {
-        return then(response -> succeed(form.apply(response)));
+    /** Returns a callback that converts its response with {@code mapper}, and forwards the outcome to this one. */
+    default <S> ResponseCallback<S> map(Function<? super S, ? extends T> mapper) {
+        return then(response -> succeed(mapper.apply(response)));
     }
 
     /**

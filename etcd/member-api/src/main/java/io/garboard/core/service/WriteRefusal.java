@@ -30,14 +30,14 @@ public record WriteRefusal(
         }
     }
 
-    public boolean namesNobody() {
+    public boolean hasNoOffender() {
         return controlPlane.isEmpty() && resource.isEmpty();
     }
 
     /** Returns a description for the log and the console. It contains untrusted parts of clients' keys. */
     public String text() {
         String refusing = cause.text() + " is reached: refusing " + (updates ? "all writes" : "new keys");
-        if (namesNobody()) {
+        if (hasNoOffender()) {
             return refusing
                     + " except the control plane's own, because the store is too small and no resource stands out";
         }

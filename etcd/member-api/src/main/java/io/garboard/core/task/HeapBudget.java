@@ -15,7 +15,7 @@ public final class HeapBudget {
     private static final int NEW_KEYS = 26;
     private static final int NEW_CLIENTS = 27;
     private static final int UPDATES = 28;
-    private static final int LENT = 30;
+    private static final int SHARED_MAX = 30;
 
     /** The 32nds of the heap reserved for clients, so that API servers and operators can reach a full member. */
     private static final int CLIENTS_MIN = 4;
@@ -47,7 +47,7 @@ public final class HeapBudget {
 
     /** Returns the heap that is reserved for restoring a backup in this process. */
     public static long restoreBytes() {
-        return HeapShare.usableBytes() / 32 * (32 - LENT);
+        return HeapShare.usableBytes() / 32 * (32 - SHARED_MAX);
     }
 
     /** Adds a gauge to the heap usage of a part. {@code bytes} must be cheap and thread-safe. */
@@ -81,7 +81,7 @@ public final class HeapBudget {
     }
 
     public long cleanupCeiling() {
-        return share(LENT - CLIENTS_MIN);
+        return share(SHARED_MAX - CLIENTS_MIN);
     }
 
     /** Returns how much heap clients may use before new keys are refused. */
@@ -111,7 +111,7 @@ public final class HeapBudget {
 
     /** Returns the heap that is left for further requests. */
     public long freeBytes() {
-        return Math.max(REQUEST_BYTES_MIN, share(LENT) - usedBytes(Part.KEYS) - usedBytes(Part.CLIENTS))
+        return Math.max(REQUEST_BYTES_MIN, share(SHARED_MAX) - usedBytes(Part.KEYS) - usedBytes(Part.CLIENTS))
                 - usedBytes(Part.REQUESTS);
     }
 

@@ -149,10 +149,11 @@ final class OnDemandPool implements Worker {
 
     @Override
     public void executeAfter(long delayNanos, Runnable task) {
-        var unused = ProcessThreads.TIMER.schedule(() -> due(delayNanos, task), delayNanos, TimeUnit.NANOSECONDS);
+        var unused =
+                ProcessThreads.TIMER.schedule(() -> submitDelayed(delayNanos, task), delayNanos, TimeUnit.NANOSECONDS);
     }
 
-    private void due(long delayNanos, Runnable task) {
+    private void submitDelayed(long delayNanos, Runnable task) {
         try {
             execute(task);
         } catch (RejectedExecutionException e) {
@@ -163,12 +164,12 @@ final class OnDemandPool implements Worker {
     }
 
     @Override
-    public boolean help() {
+    public boolean tryRunNext() {
         return false;
     }
 
     @Override
-    public boolean mayBeWaitedFor() {
+    public boolean hasOwnThreads() {
         return true;
     }
 
@@ -178,14 +179,14 @@ final class OnDemandPool implements Worker {
     }
 
     @Override
-    public void close(long patienceMillis) {
+    public void close(long timeoutMillis) {
         stalls.close();
         boolean interrupted = false;
         lock.lock();
         try {
             closed = true;
             idle.forEach(Condition::signal);
-            long leftNanos = TimeUnit.MILLISECONDS.toNanos(patienceMillis);
+            long leftNanos = TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
             while (leftNanos > 0 && threads + unfinishedTasks > 0) {
                 try {
                     leftNanos = threadEnded.awaitNanos(leftNanos);
@@ -193,8 +194,8 @@ final class OnDemandPool implements Worker {
                     interrupted = true;
                 }
             }
-            if (patienceMillis > 0 && unfinishedTasks > 0) {
-                LOG.warn("{} is still busy {} ms after it was closed", name, patienceMillis);
+            if (timeoutMillis > 0 && unfinishedTasks > 0) {
+                LOG.warn("{} is still busy {} ms after it was closed", name, timeoutMillis);
             }
         } finally {
             lock.unlock();

@@ -22,7 +22,7 @@ final class PooledPoller implements Poller {
 
     // Guarded by this.
     private Future<?> pause = CompletableFuture.completedFuture(null);
-    private @Nullable Thread stepping;
+    private @Nullable Thread stepThread;
     private boolean paused = true;
     private boolean woken;
     private boolean closed;
@@ -48,7 +48,7 @@ final class PooledPoller implements Poller {
     private void run() {
         try {
             while (begin()) {
-                if (pauses(step())) {
+                if (tryPause(step())) {
                     return;
                 }
             }
@@ -81,11 +81,11 @@ final class PooledPoller implements Poller {
 
     private synchronized boolean begin() {
         woken = false;
-        stepping = Thread.currentThread();
+        stepThread = Thread.currentThread();
         return !closed;
     }
 
-    private synchronized boolean pauses(long millis) {
+    private synchronized boolean tryPause(long millis) {
         if (woken || closed || millis <= 0) {
             return false;
         }
@@ -96,8 +96,8 @@ final class PooledPoller implements Poller {
 
     /** Records the end of this thread's step, unless another thread has already begun the next step. */
     private synchronized void end() {
-        if (Thread.currentThread().equals(stepping)) {
-            stepping = null;
+        if (Thread.currentThread().equals(stepThread)) {
+            stepThread = null;
             notifyAll();
         }
     }
@@ -106,12 +106,12 @@ final class PooledPoller implements Poller {
     public synchronized void close() {
         closed = true;
         pause.cancel(false);
-        if (stepping != null) {
-            stepping.interrupt();
+        if (stepThread != null) {
+            stepThread.interrupt();
         }
         long deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(CLOSE_MILLIS);
         try {
-            while (stepping != null && deadlineNanos - System.nanoTime() > 0) {
+            while (stepThread != null && deadlineNanos - System.nanoTime() > 0) {
                 TimeUnit.NANOSECONDS.timedWait(this, deadlineNanos - System.nanoTime());
             }
         } catch (InterruptedException e) {

@@ -68,9 +68,9 @@ final class SystemThreads implements MemberThreads {
         private volatile boolean closing;
 
         /** Keeps steps from overlapping. Unavailable during a step, before the first step and after the last. */
-        private final Semaphore turn = new Semaphore(0);
+        private final Semaphore stepPermit = new Semaphore(0);
 
-        /** When the thread's last step ended, and how long it sleeps from then. Guarded by {@link #turn}. */
+        /** When the thread's last step ended, and how long it sleeps from then. Guarded by {@link #stepPermit}. */
         private long sleptAtNanos;
 
         private long sleepNanos;
@@ -97,7 +97,7 @@ final class SystemThreads implements MemberThreads {
 
         @Override
         public void runOrWake() {
-            if (!turn.tryAcquire()) {
+            if (!stepPermit.tryAcquire()) {
                 wake();
                 return;
             }
@@ -105,7 +105,7 @@ final class SystemThreads implements MemberThreads {
             try {
                 oversleeps = step() < sleepNanos - (System.nanoTime() - sleptAtNanos) - TIMER_SLACK_NANOS;
             } finally {
-                turn.release();
+                stepPermit.release();
                 if (oversleeps) {
                     wake();
                 }
@@ -139,11 +139,11 @@ final class SystemThreads implements MemberThreads {
                 }
                 sleptAtNanos = System.nanoTime();
                 sleepNanos = waitNanos;
-                turn.release();
+                stepPermit.release();
                 if (waitNanos > 0 && state.compareAndSet(State.WORKING, State.ASLEEP)) {
                     LockSupport.parkNanos(this, waitNanos);
                 }
-                turn.acquireUninterruptibly();
+                stepPermit.acquireUninterruptibly();
             }
         }
 

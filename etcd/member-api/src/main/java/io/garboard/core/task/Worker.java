@@ -21,19 +21,19 @@ public interface Worker extends Executor {
      * Runs the next queued task on the calling thread if the worker has no threads of its own, as in a simulation.
      * Returns whether a task ran.
      */
-    boolean help();
+    boolean tryRunNext();
 
     /**
      * Whether the worker runs tasks on threads of its own. If not, waiting for a task would block forever: the caller
-     * must call {@link #help} instead, and continue even if the task is still unfinished.
+     * must call {@link #tryRunNext} instead, and continue even if the task is still unfinished.
      */
-    boolean mayBeWaitedFor();
+    boolean hasOwnThreads();
 
     boolean isClosed();
 
     /**
-     * Rejects new tasks, and waits up to {@code patienceMillis} for those already passed to {@link #execute}. An
+     * Rejects new tasks, and waits up to {@code timeoutMillis} for those already passed to {@link #execute}. An
      * interrupt does not end the wait.
      */
-    void close(long patienceMillis);
+    void close(long timeoutMillis);
 }

@@ -39,7 +39,7 @@ class PartialRowTest {
     }
 
     @Test
-    void what_is_read_around_a_gap_is_what_the_row_says() {
+    void rowWithGapInItsValueParsesLikeTheFullRow() {
         int read = 0;
         Long only = Long.getLong("seed");
         for (long seed = only == null ? 1 : only; seed <= (only == null ? SEEDS : only); seed++) {

@@ -44,7 +44,7 @@ class KubernetesKeyTest {
         "/registry/nodes/,        nodes, ''",
         "'',                      '', ''",
     })
-    void whatIsListedIsNamed(String prefix, String resource, String namespace) {
+    void listPrefixYieldsResourceAndNamespace(String prefix, String resource, String namespace) {
         assertThat(KubernetesPrefixes.DEFAULT.parseDirectory(ByteString.copyFromUtf8(prefix)))
                 .extracting("resource", "namespace", "name")
                 .containsExactly(resource, namespace, "");

@@ -27,7 +27,8 @@ class KvTargetTest {
         "/registry/pods/a/web, z, '', ''",
         "/registry/health, '', '', ''"
     })
-    void aRangeBelongsToWhatHoldsAllOfIt(String from, String to, String resource, String namespace) {
+    void rangeIsAttributedToTheResourceAndNamespaceThatContainIt(
+            String from, String to, String resource, String namespace) {
         ByteString key = ByteString.copyFromUtf8(from);
         ByteString end = ByteString.copyFromUtf8(to);
         RangeRequest range =

@@ -23,7 +23,7 @@ final class FairQueueTest {
     }
 
     @Test
-    void allTogetherAreBounded() {
+    void totalSizeIsBoundedAcrossOwners() {
         FairQueue<Integer, Integer> queue = new FairQueue<>(3, 10);
         for (int i = 0; i < 10; i++) {
             assertThat(queue.add(i, i)).isTrue();

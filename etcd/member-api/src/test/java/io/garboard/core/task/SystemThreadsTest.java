@@ -30,7 +30,7 @@ class SystemThreadsTest {
     }
 
     @Test
-    void oneMoreThanMayWaitIsRejected() throws Exception {
+    void taskBeyondTheQueueLimitIsRejected() throws Exception {
         Worker worker = threads.worker("full", 1, 1);
         CountDownLatch started = new CountDownLatch(1);
         CountDownLatch go = new CountDownLatch(1);

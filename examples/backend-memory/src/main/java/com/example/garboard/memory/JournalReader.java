@@ -82,7 +82,7 @@ final class JournalReader {
 
     private StorageException damaged(String how) {
         return StorageException.damage(path + " is corrupt: " + how
-                        + "; restore it from a backup, or empty the member's data directory and let"
-                        + " it fetch the state from another member");
+                + "; restore it from a backup, or empty the member's data directory and let"
+                + " it fetch the state from another member");
     }
 }

@@ -16,9 +16,7 @@ public final class MemoryStorageProvider implements StateMachineStorageProvider 
     static final String NAME = "memory";
 
     private static final StorageOption LIVE_BYTES_MAX = new StorageOption(
-            "live-bytes-max",
-            "0",
-            "Maximum total size of keys and values, in bytes; 0: limited only by the heap.");
+            "live-bytes-max", "0", "Maximum total size of keys and values, in bytes; 0: limited only by the heap.");
 
     @Override
     public String name() {

@@ -45,7 +45,7 @@ final class S3Download extends InputStream {
     @Override
     public int read(byte[] bytes, int offset, int length) throws IOException {
         if (closed) {
-            throw new IOException(stopped() + "the stream is closed");
+            throw new IOException(errorPrefix() + "the stream is closed");
         }
         if (length == 0) {
             return 0;
@@ -61,7 +61,7 @@ final class S3Download extends InputStream {
             } catch (IOException | SdkException e) {
                 close();
                 if (resumes == RESUMES_MAX || Thread.currentThread().isInterrupted()) {
-                    throw new IOException(stopped() + e + "; check the S3 server and the network", e);
+                    throw new IOException(errorPrefix() + e + "; check the S3 server and the network", e);
                 }
                 resume();
             }
@@ -77,7 +77,8 @@ final class S3Download extends InputStream {
                         .range(position == 0 ? null : "bytes=" + position + "-")));
         if (!isRemainder(content.response())) {
             content.abort();
-            throw new IOException(stopped() + "the object changed, or the server ignores range requests; try again");
+            throw new IOException(
+                    errorPrefix() + "the object changed, or the server ignores range requests; try again");
         }
         closed = false;
     }
@@ -91,7 +92,7 @@ final class S3Download extends InputStream {
         return atPosition && Objects.equals(etag, response.eTag());
     }
 
-    private String stopped() {
+    private String errorPrefix() {
         return "S3 bucket " + store.bucket() + ": the download of " + key + " stopped at byte " + position + ": ";
     }
 

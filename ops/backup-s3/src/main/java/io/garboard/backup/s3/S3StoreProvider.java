@@ -50,7 +50,7 @@ public final class S3StoreProvider implements BackupStoreProvider {
     private static final String PROFILE = "profile";
     static final String CALL_TIMEOUT = "callTimeoutSeconds";
 
-    private static final Duration CONNECT = Duration.ofSeconds(10);
+    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);
 
     /** Exceeds the number of pooled connections, since an attempt may fail on each one that a server has closed. */
     private static final int ATTEMPTS = 6;
@@ -223,7 +223,7 @@ public final class S3StoreProvider implements BackupStoreProvider {
 
     private SdkHttpClient.Builder<?> http(String caFile, URI endpoint, Duration socketTimeout) throws IOException {
         Apache5HttpClient.Builder builder = Apache5HttpClient.builder()
-                .connectionTimeout(CONNECT)
+                .connectionTimeout(CONNECT_TIMEOUT)
                 .socketTimeout(socketTimeout)
                 .expectContinueEnabled(false);
         if (!caFile.isEmpty()) {

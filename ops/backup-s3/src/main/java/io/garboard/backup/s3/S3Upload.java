@@ -22,11 +22,11 @@ final class S3Upload extends BackupStore.NewFile {
     /** S3 allows 10,000 parts, so this size limits an object to about 160 GB. */
     private static final int PART_BYTES = 16 << 20;
 
-    private static final int FIRST_BYTES = 64 << 10;
+    private static final int INITIAL_BUFFER_BYTES = 64 << 10;
 
     private final S3Store store;
     private final String key;
-    private byte[] part = new byte[FIRST_BYTES];
+    private byte[] part = new byte[INITIAL_BUFFER_BYTES];
     private int length;
     private @Nullable String uploadId;
     private final List<CompletedPart> parts = new ArrayList<>();

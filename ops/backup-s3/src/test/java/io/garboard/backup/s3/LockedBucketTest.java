@@ -144,7 +144,7 @@ class LockedBucketTest extends BackupStoreTck {
 
     /** MinIO drops the slash from keys, but not from a listing's prefix. */
     @Test
-    void whatIsSavedUnderALeadingSlashIsListed() throws IOException {
+    void filesUnderPrefixWithLeadingSlashAreListed() throws IOException {
         try (BackupStore store = open("/" + prefix)) {
             assertThat(store.list()).isEmpty();
             for (String name : List.of("a", "b", "c")) {
@@ -199,7 +199,7 @@ class LockedBucketTest extends BackupStoreTck {
 
     /** What retention deletes is gone for the store; whoever looks for it in the bucket still has it. */
     @Test
-    void whatIsDeletedCanBeBroughtBack() throws IOException {
+    void deletedFileSurvivesAsLockedVersion() throws IOException {
         try (BackupStore store = open()) {
             try (NewFile file = store.create("a")) {
                 file.write(7);

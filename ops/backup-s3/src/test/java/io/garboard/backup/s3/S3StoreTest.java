@@ -106,7 +106,7 @@ class S3StoreTest extends BackupStoreTck {
     }
 
     @Test
-    void aFileWithoutFormIsNoFileOfCredentials() throws IOException {
+    void malformedCredentialsFileIsRefusedWithoutQuotingIt() throws IOException {
         Files.writeString(directory.resolve("credentials"), "a-secret-alone\n");
         assertThatThrownBy(this::open)
                 .isInstanceOf(IOException.class)
@@ -141,7 +141,7 @@ class S3StoreTest extends BackupStoreTck {
     }
 
     @Test
-    void anAuthorityOfTheOperatorsIsTrusted() throws Exception {
+    void customCaIsTrusted() throws Exception {
         Path keyStore = directory.resolve("server.p12");
         Path certificate = directory.resolve("server.pem");
         createCertificate(keyStore, certificate);
@@ -197,7 +197,7 @@ class S3StoreTest extends BackupStoreTck {
 
     /** With none of them, nobody would be trusted, and each call would fail with an error that says nothing of that. */
     @Test
-    void aFileWithoutCertificatesIsNoAuthority() throws IOException {
+    void caFileWithoutCertificatesIsRefused() throws IOException {
         Map<String, String> options = options();
         options.put("caFile", Files.createFile(directory.resolve("empty.pem")).toString());
         assertThatThrownBy(() -> new S3StoreProvider().open(options))

@@ -28,7 +28,7 @@ public final class RecentChanges implements AutoCloseable {
     private static final int CHANGES_SHOWN = 100;
     private static final int KEY_BYTES_SHOWN = 2_048;
     private static final int PREFIXES_MAX = 16;
-    private static final long GIVEN_UP_MILLIS = 30_000;
+    private static final long IDLE_TIMEOUT_MILLIS = 30_000;
     /** The limit on events that one request processes. Further events are skipped, as no user could read them. */
     private static final int EVENTS_MAX = 20_000;
 
@@ -46,7 +46,7 @@ public final class RecentChanges implements AutoCloseable {
         private final ByteString prefix;
         private final Deque<Change> changes = new ArrayDeque<>();
         private WatchStream stream;
-        private long askedMillis;
+        private long lastPollMillis;
         private long events;
 
         Watched(ByteString prefix) {
@@ -68,7 +68,7 @@ public final class RecentChanges implements AutoCloseable {
             stream = open();
         }
 
-        void take() throws InvalidProtocolBufferException {
+        void drainEvents() throws InvalidProtocolBufferException {
             long before = events;
             for (WatchResponse response = stream.poll(); response != null; response = stream.poll()) {
                 for (ByteString event : response.getEventsList()) {
@@ -104,15 +104,15 @@ public final class RecentChanges implements AutoCloseable {
      *
      * @throws IOException if too many prefixes are being watched
      */
-    public ChangesResponse ask(ByteString prefix) throws IOException {
+    public ChangesResponse poll(ByteString prefix) throws IOException {
         sweep();
         if (prefixes.size() >= PREFIXES_MAX && !prefixes.containsKey(prefix)) {
             throw new IOException(
                     "changes under " + PREFIXES_MAX + " prefixes are already being watched: try again later");
         }
         Watched watched = prefixes.computeIfAbsent(prefix, Watched::new);
-        watched.askedMillis = clock.millis();
-        watched.take();
+        watched.lastPollMillis = clock.millis();
+        watched.drainEvents();
         return ChangesResponse.newBuilder()
                 .addAllChanges(watched.changes)
                 .setCount(watched.events)
@@ -126,7 +126,7 @@ public final class RecentChanges implements AutoCloseable {
     }
 
     private static boolean closeIfOld(Watched watched, long now) {
-        boolean isOld = now - watched.askedMillis > GIVEN_UP_MILLIS;
+        boolean isOld = now - watched.lastPollMillis > IDLE_TIMEOUT_MILLIS;
         if (isOld) {
             watched.stream.close();
         }

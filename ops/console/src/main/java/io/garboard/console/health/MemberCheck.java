@@ -95,7 +95,8 @@ public final class MemberCheck implements Check {
         return ProblemCode.WRITES_REFUSED
                 .of("The " + refusal.text())
                 .about(refusal.text())
-                .withNextStep((refusal.namesNobody() ? "Raise " : "Stop its writer and delete these objects, or raise ")
-                        + limit + ".");
+                .withNextStep(
+                        (refusal.hasNoOffender() ? "Raise " : "Stop its writer and delete these objects, or raise ")
+                                + limit + ".");
     }
 }

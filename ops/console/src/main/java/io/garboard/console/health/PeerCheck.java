@@ -24,7 +24,7 @@ public final class PeerCheck implements Check {
     private static final long POLL_NANOS = TimeUnit.SECONDS.toNanos(2);
     private static final int ENTRIES_BEHIND_MAX = 10_000;
 
-    private static final LinkError NO_ANSWER = new LinkError(LinkError.Kind.OTHER, "no response");
+    private static final LinkError NO_RESPONSE = new LinkError(LinkError.Kind.OTHER, "no response");
 
     private record Poll(MemberListResponse list, Map<Long, MemberReport> reports) {}
 
@@ -78,7 +78,7 @@ public final class PeerCheck implements Check {
                                     .then(list -> member.reportOfAll(reports -> last = new Poll(list, reports))));
         }
         Poll poll = last;
-        judge(
+        findProblems(
                 poll.list,
                 poll.reports,
                 member.metrics().value(MemberMetric.PROPOSALS_APPLIED),
@@ -87,7 +87,7 @@ public final class PeerCheck implements Check {
                 found);
     }
 
-    static void judge(
+    static void findProblems(
             MemberListResponse list,
             Map<Long, MemberReport> reports,
             long appliedIndex,
@@ -104,12 +104,12 @@ public final class PeerCheck implements Check {
                 ProblemCode code = peer.getIsLearner() ? ProblemCode.LEARNER_DOWN : ProblemCode.MEMBER_DOWN;
                 Problem down = code.of(name + " is unreachable at " + String.join(", ", peer.getPeerURLsList()))
                         .about(name);
-                LinkError error = errors.getOrDefault(id, NO_ANSWER);
+                LinkError error = errors.getOrDefault(id, NO_RESPONSE);
                 String step = peer.getName().isEmpty() && hasLeader
                         ? "It was added, but has never started. Start it, with an empty data directory and --initial-cluster-state=existing, and check the network and the peer certificates."
                         : LinkAdvice.forSilentMember(error.kind(), code.nextStep());
                 // Suggest removing the member only if there is a leader, since a removal needs a quorum.
-                found.accept(down.withError(error).withNextStep(hasLeader ? step + removal(id) : step));
+                found.accept(down.withError(error).withNextStep(hasLeader ? step + removalAdvice(id) : step));
             }
             MemberReport report = reports.getOrDefault(id, MemberReport.NONE);
             // Members of earlier releases do not report their own slow disks, so check their fsync time here.
@@ -141,7 +141,7 @@ public final class PeerCheck implements Check {
         }
     }
 
-    private static String removal(long id) {
+    private static String removalAdvice(long id) {
         return " Only if its machine or its data is gone for good, run etcdctl member remove " + Long.toHexString(id)
                 + ", take it out of any cluster file, and then add its replacement.";
     }

@@ -275,7 +275,7 @@ public enum ProblemCode {
     }
 
     /** Whether this problem is only a symptom of {@code other}, and need not be listed with it. */
-    public boolean followsFrom(ProblemCode other) {
+    public boolean isSymptomOf(ProblemCode other) {
         return (this == WRITES_FAIL || this == READS_FAIL) && other.isOutage() && other.compareTo(this) < 0;
     }
 

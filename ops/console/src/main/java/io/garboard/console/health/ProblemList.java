@@ -54,7 +54,7 @@ public final class ProblemList {
             if (counts.merge(key.code, 1, Integer::sum) <= PER_CODE_MAX && present.add(key)) {
                 Onset onset = onsets.computeIfAbsent(key, first -> now);
                 if (now.nanos - onset.nanos >= key.code.graceNanos
-                        && next.keySet().stream().noneMatch(worse -> key.code.followsFrom(worse.code))) {
+                        && next.keySet().stream().noneMatch(worse -> key.code.isSymptomOf(worse.code))) {
                     next.put(key, problem.finding(memberName, onset.millis));
                 }
             }

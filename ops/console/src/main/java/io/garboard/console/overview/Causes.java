@@ -41,12 +41,12 @@ final class Causes {
                 member -> member.getRole() == Role.WAITING && member.getId().isEmpty()));
         // Keep TLS errors, though: the waiting member does not know of peers whose handshake fails.
         findings.removeIf(finding -> isDown(finding, waiting) && kind(finding) != LinkError.Kind.TLS);
-        Set<String> answering = names(member -> member.getRole() != Role.UNREACHABLE);
+        Set<String> responding = names(member -> member.getRole() != Role.UNREACHABLE);
         Set<String> voting = names(member -> member.getRole() != Role.UNREACHABLE
                 && member.getRole() != Role.LEARNER
                 && !waiting.contains(member.getName()));
         List<Finding> cutOff =
-                findings.stream().filter(finding -> isDown(finding, answering)).toList();
+                findings.stream().filter(finding -> isDown(finding, responding)).toList();
         Set<String> leaderless = reporters(ProblemCode.NO_QUORUM);
         Optional<String> leader = names(member -> member.getRole() == Role.LEADER).stream()
                 .filter(name -> !leaderless.contains(name))
@@ -62,7 +62,7 @@ final class Causes {
         } else if (!leaderless.isEmpty() && !cutOff.isEmpty() && 2 * voting.size() > members.size()) {
             fold(cutOff, "There is no leader: a majority of the members runs, but they do not reach each other");
         }
-        findings.replaceAll(finding -> isDown(finding, answering)
+        findings.replaceAll(finding -> isDown(finding, responding)
                 ? finding.toBuilder()
                         .setAdvice("It responds to clients. " + LinkAdvice.forRunningMember(kind(finding)))
                         .build()
@@ -97,7 +97,7 @@ final class Causes {
                 .flatMap(finding -> ProblemCode.parse(finding.getCode()).stream())
                 .toList();
         findings.removeIf(finding -> ProblemCode.parse(finding.getCode())
-                .filter(code -> codes.stream().anyMatch(code::followsFrom))
+                .filter(code -> codes.stream().anyMatch(code::isSymptomOf))
                 .isPresent());
     }
 

@@ -1,6 +1,6 @@
 package io.garboard.console.overview;
 
-import io.garboard.console.Answer;
+import io.garboard.console.BlockingCallback;
 import io.garboard.console.health.PeerCheck;
 import io.garboard.console.health.ProblemList;
 import io.garboard.console.wire.MemberOverview;
@@ -37,11 +37,11 @@ public final class ClusterOverview {
 
     /** Queries all members, and blocks until each has responded or timed out. */
     public OverviewResponse read() throws IOException, InterruptedException {
-        Answer<MemberListResponse> list = new Answer<>();
+        BlockingCallback<MemberListResponse> list = new BlockingCallback<>();
         member.cluster().memberList(RequestContext.INTERNAL, MemberListRequest.getDefaultInstance(), list);
-        Answer<Map<Long, StatusResponse>> statuses = new Answer<>();
+        BlockingCallback<Map<Long, StatusResponse>> statuses = new BlockingCallback<>();
         member.maintenance().statusOfAll(RequestContext.INTERNAL, statuses);
-        Answer<Map<Long, MemberReport>> reports = new Answer<>();
+        BlockingCallback<Map<Long, MemberReport>> reports = new BlockingCallback<>();
         member.reportOfAll(reports::succeed);
         return overview(list.await().getMembersList(), statuses.await(), reports.await());
     }
@@ -99,7 +99,7 @@ public final class ClusterOverview {
         return overview.setRole(roleOf(listed, status))
                 .setVersion(status.getVersion())
                 .setGarboardVersion(software.version())
-                .setEngine(software.engine())
+                .setEngine(software.backend())
                 .setRevision(status.getHeader().getRevision())
                 .setEntriesBehind(Math.max(0, committed - status.getRaftAppliedIndex()))
                 .setDiskBytes(status.getDbSize())

@@ -70,26 +70,26 @@ public final class Overviews {
     }
 
     /** Starts from the overview that reached the most members, and adds the members that only others reached. */
-    public static OverviewResponse combine(List<OverviewResponse> answers) {
-        List<OverviewResponse> bestFirst = answers.stream()
+    public static OverviewResponse combine(List<OverviewResponse> responses) {
+        List<OverviewResponse> bestFirst = responses.stream()
                 .sorted(Comparator.comparing(OverviewResponse::getPartial)
-                        .thenComparing(answer -> -reached(answer).count())
-                        .thenComparing(answer -> !answer.getListsProblems()))
+                        .thenComparing(response -> -reached(response).count())
+                        .thenComparing(response -> !response.getListsProblems()))
                 .toList();
         OverviewResponse best = bestFirst.get(0);
         List<MemberOverview> members = new ArrayList<>(best.getMembersList());
         List<Finding> findings = new ArrayList<>(best.getFindingsList());
-        for (OverviewResponse answer : bestFirst.subList(1, bestFirst.size())) {
-            for (MemberOverview member : reached(answer).toList()) {
+        for (OverviewResponse response : bestFirst.subList(1, bestFirst.size())) {
+            for (MemberOverview member : reached(response).toList()) {
                 // A member's own WAITING role overrides its peers' view. Only the member knows that it is not serving,
                 // and if it is a clone, its peers may see the original under the same id.
-                boolean overrules = member.getHere() && member.getRole() == Role.WAITING && !answer.getPartial();
+                boolean overrules = member.getHere() && member.getRole() == Role.WAITING && !response.getPartial();
                 members.removeIf(known -> isSame(known, member)
                         && (known.getRole() == Role.UNREACHABLE
                                 || (overrules && known.getName().equals(member.getName()))));
                 if (overrules || members.stream().noneMatch(known -> isSame(known, member))) {
                     members.add(member);
-                    answer.getFindingsList().stream()
+                    response.getFindingsList().stream()
                             .filter(finding -> finding.getReportedByList().contains(member.getName()))
                             .forEach(findings::add);
                 }
@@ -104,8 +104,8 @@ public final class Overviews {
                 .build();
     }
 
-    private static Stream<MemberOverview> reached(OverviewResponse answer) {
-        return answer.getMembersList().stream().filter(member -> member.getRole() != Role.UNREACHABLE);
+    private static Stream<MemberOverview> reached(OverviewResponse response) {
+        return response.getMembersList().stream().filter(member -> member.getRole() != Role.UNREACHABLE);
     }
 
     /** Compares members by id, or by name if one is still waiting to start and has no id. */

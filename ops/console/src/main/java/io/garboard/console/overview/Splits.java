@@ -14,15 +14,15 @@ public final class Splits {
     private Splits() {}
 
     /** Reports a split if two members each have a leader and do not list each other, since both accept writes. */
-    public static Optional<Finding> among(List<OverviewResponse> answers, Instant now) {
-        List<OverviewResponse> led = answers.stream()
-                .filter(answer -> !answer.getPartial()
-                        && answer.getMembersList().stream()
+    public static Optional<Finding> among(List<OverviewResponse> responses, Instant now) {
+        List<OverviewResponse> led = responses.stream()
+                .filter(response -> !response.getPartial()
+                        && response.getMembersList().stream()
                                 .anyMatch(member -> member.getRole() == MemberOverview.Role.LEADER))
                 .toList();
         List<String> names = led.stream()
                 .filter(one -> led.stream().anyMatch(other -> !lists(one, other) && !lists(other, one)))
-                .flatMap(answer -> answer.getMembersList().stream())
+                .flatMap(response -> response.getMembersList().stream())
                 .filter(MemberOverview::getHere)
                 .map(MemberOverview::getName)
                 .sorted()
@@ -36,11 +36,11 @@ public final class Splits {
     }
 
     /** A member that leads alone, while a cluster with another leader lists it: it was forced, or has bootstrapped on an empty disk. */
-    public static Optional<Finding> ofListedMember(List<OverviewResponse> answers, Instant now) {
-        return answers.stream()
+    public static Optional<Finding> ofListedMember(List<OverviewResponse> responses, Instant now) {
+        return responses.stream()
                 .filter(alone ->
                         alone.getMembersCount() == 1 && alone.getMembers(0).getRole() == MemberOverview.Role.LEADER)
-                .filter(alone -> answers.stream()
+                .filter(alone -> responses.stream()
                         .anyMatch(other -> lists(other, alone) && hasLeaderBesides(other, alone.getMembers(0))))
                 .findFirst()
                 .map(alone -> ProblemCode.CLUSTER_SPLIT
@@ -49,20 +49,20 @@ public final class Splits {
                         .finding("garboard status", now.toEpochMilli()));
     }
 
-    private static boolean hasLeaderBesides(OverviewResponse answer, MemberOverview excluded) {
-        return answer.getMembersList().stream()
+    private static boolean hasLeaderBesides(OverviewResponse response, MemberOverview excluded) {
+        return response.getMembersList().stream()
                 .anyMatch(member -> member.getRole() == MemberOverview.Role.LEADER
                         && !member.getId().equals(excluded.getId()));
     }
 
     /**
-     * Whether {@code answer} lists the member that sent {@code other}. Compares id, name and client URL, because
+     * Whether {@code response} lists the member that sent {@code other}. Compares id, name and client URL, because
      * restored members may share an id, and sidecars a URL.
      */
-    private static boolean lists(OverviewResponse answer, OverviewResponse other) {
+    private static boolean lists(OverviewResponse response, OverviewResponse other) {
         return other.getMembersList().stream()
                 .filter(MemberOverview::getHere)
-                .allMatch(self -> answer.getMembersList().stream()
+                .allMatch(self -> response.getMembersList().stream()
                         .anyMatch(member -> member.getId().equals(self.getId())
                                 && member.getName().equals(self.getName())
                                 && member.getClientUrl().equals(self.getClientUrl())));

@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import io.garboard.console.KeyReader;
 import io.garboard.console.wire.ObjectUsage;
 import io.garboard.console.wire.Usage;
-import io.garboard.core.row.AnswerBuffer;
+import io.garboard.core.row.ResponseBuffer;
 import io.garboard.core.service.KubernetesKey;
 import io.garboard.core.service.KubernetesPrefixes;
 import io.garboard.etcd.rpc.RangeRequest;
@@ -22,7 +22,7 @@ import java.util.PriorityQueue;
  * Sums the rows of a range by resource and namespace as they are read, in key order. Memory is bounded for any set of
  * keys. Confined to one thread at a time.
  */
-final class SpaceCount implements AnswerBuffer {
+final class SpaceCount implements ResponseBuffer {
 
     private static final int GROUPS_MAX = 20_000;
     private static final int OBJECTS_SHOWN = 20;
@@ -89,11 +89,11 @@ final class SpaceCount implements AnswerBuffer {
 
     /** Reads a range and counts its rows. The returned response may omit the rows. */
     RangeResponse read(KeyReader keys, RangeRequest range) throws IOException, InterruptedException {
-        RangeResponse answer = keys.read(range, this);
+        RangeResponse response = keys.read(range, this);
         takeCopy();
         // The rows of a small result arrive in the response instead of in this buffer.
-        answer.getKvsList().forEach(row -> add(row.asReadOnlyByteBuffer(), 0, row.size()));
-        return answer;
+        response.getKvsList().forEach(row -> add(row.asReadOnlyByteBuffer(), 0, row.size()));
+        return response;
     }
 
     /** Counts one encoded {@code mvccpb.KeyValue}. */

@@ -30,11 +30,11 @@ final class SpaceEstimate {
             ByteString prefix = kubernetes.resourcePrefix(next);
             ByteString end = prefix.equals(next) ? KeyReader.after(next) : Ranges.prefixEnd(prefix);
             SpaceCount samples = new SpaceCount(kubernetes);
-            RangeResponse answer = samples.read(
+            RangeResponse response = samples.read(
                     keys,
                     KeyReader.from(next).setRangeEnd(end).setLimit(SAMPLES).build());
             if (samples.rows() > 0) {
-                kinds.add(extrapolated(kubernetes.parse(next).resource(), samples, answer.getCount()));
+                kinds.add(extrapolated(kubernetes.parse(next).resource(), samples, response.getCount()));
             }
             next = firstKey(keys, kubernetes, end);
         }

@@ -33,15 +33,15 @@ public final class SpaceMonitor {
     private static final Logger LOG = LoggerFactory.getLogger(SpaceMonitor.class);
 
     /** Up to this many keys, a scan is fast enough for the first request to wait for it. */
-    private static final int COUNTED_AT_ONCE = 50_000;
+    private static final int IMMEDIATE_SCAN_KEYS_MAX = 50_000;
 
     private static final int PAGE_ROWS = 10_000;
     /** The pause between the pages of a scan, as a multiple of the time that the last page took. */
-    private static final int REST = 6;
+    private static final int PAGE_PAUSE_FACTOR = 6;
 
     private static final long FRESH_MILLIS = 30_000;
     /** A result stays fresh for at least this multiple of its scan's duration, so that long scans run rarely. */
-    private static final int PAUSE = 20;
+    private static final int SCAN_PAUSE_FACTOR = 20;
 
     private static final int SAMPLES_MAX = 24 * 60;
 
@@ -54,11 +54,11 @@ public final class SpaceMonitor {
     /** Guarded by itself. */
     private final Deque<SpaceSample> history = new ArrayDeque<>();
 
-    private volatile @Nullable Counted latest;
+    private volatile @Nullable ScanResult latest;
     private volatile int countedPercent;
 
     /** A scan's result. A request after {@code expiresMillis}, which is 0 for an estimate, starts the next scan. */
-    private record Counted(SpaceResponse usage, long beganMillis, long expiresMillis) {}
+    private record ScanResult(SpaceResponse usage, long beganMillis, long expiresMillis) {}
 
     public SpaceMonitor(
             KeyReader keys,
@@ -92,24 +92,24 @@ public final class SpaceMonitor {
      * Returns the latest usage, and starts a background scan if that is stale. Only the first result has to be waited
      * for, and for a large store it is an estimate.
      */
-    public synchronized CompletableFuture<SpaceResponse> ask() {
-        Counted known = latest;
+    public synchronized CompletableFuture<SpaceResponse> poll() {
+        ScanResult known = latest;
         if (known == null) {
-            return CompletableFuture.supplyAsync(() -> withFigures(first()), thread);
+            return CompletableFuture.supplyAsync(() -> withMetrics(first()), thread);
         }
         if (isOld(known) && countedPercent == 0) {
             // Show the scan as started in this response, so that the caller knows to poll again.
             countedPercent = 1;
             thread.execute(() -> refresh(known));
         }
-        return CompletableFuture.completedFuture(withFigures(known));
+        return CompletableFuture.completedFuture(withMetrics(known));
     }
 
-    private boolean isOld(Counted known) {
+    private boolean isOld(ScanResult known) {
         return clock.millis() > known.expiresMillis;
     }
 
-    private SpaceResponse withFigures(Counted known) {
+    private SpaceResponse withMetrics(ScanResult known) {
         SpaceResponse.Builder response = known.usage.toBuilder()
                 .setAgeMillis(clock.millis() - known.beganMillis)
                 .setCountedPercent(countedPercent)
@@ -126,13 +126,13 @@ public final class SpaceMonitor {
 
     // The methods below run on the scan thread, and may block.
 
-    private Counted first() {
-        Counted known = latest;
+    private ScanResult first() {
+        ScanResult known = latest;
         if (known != null) {
             return known;
         }
         try {
-            Counted first = metrics.value(MemberMetric.KEYS) > COUNTED_AT_ONCE ? estimate() : count(false);
+            ScanResult first = metrics.value(MemberMetric.KEYS) > IMMEDIATE_SCAN_KEYS_MAX ? estimate() : count(false);
             publish(first);
             return first;
         } catch (IOException e) {
@@ -143,8 +143,8 @@ public final class SpaceMonitor {
         }
     }
 
-    private void refresh(Counted known) {
-        Counted next = null;
+    private void refresh(ScanResult known) {
+        ScanResult next = null;
         try {
             next = count(true);
         } catch (IOException e) {
@@ -155,27 +155,30 @@ public final class SpaceMonitor {
             Thread.currentThread().interrupt();
         } finally {
             // After a failure, callers get the previous count instead of waiting for one attempt after another.
-            publish(next != null ? next : new Counted(known.usage, known.beganMillis, clock.millis() + FRESH_MILLIS));
+            publish(
+                    next != null
+                            ? next
+                            : new ScanResult(known.usage, known.beganMillis, clock.millis() + FRESH_MILLIS));
         }
     }
 
-    private synchronized void publish(Counted counted) {
+    private synchronized void publish(ScanResult counted) {
         latest = counted;
         countedPercent = 0;
     }
 
-    private Counted estimate() throws IOException, InterruptedException {
+    private ScanResult estimate() throws IOException, InterruptedException {
         long began = clock.millis();
         SpaceResponse usage = SpaceResponse.newBuilder()
                 .setRevision(metrics.value(MemberMetric.CURRENT_REVISION))
                 .setEstimated(true)
                 .addAllUsage(SpaceEstimate.of(keys, kubernetes))
                 .build();
-        return new Counted(usage, began, 0);
+        return new ScanResult(usage, began, 0);
     }
 
     /** Scans all keys once. Each page is read at the latest revision, so the result is not a snapshot. */
-    private Counted count(boolean inSmallSteps) throws IOException, InterruptedException {
+    private ScanResult count(boolean throttled) throws IOException, InterruptedException {
         long began = clock.millis();
         long revision = metrics.value(MemberMetric.CURRENT_REVISION);
         SpaceCount count = new SpaceCount(kubernetes);
@@ -184,15 +187,15 @@ public final class SpaceMonitor {
         while (more) {
             long startNanos = System.nanoTime();
             SpaceCount page = new SpaceCount(kubernetes);
-            RangeResponse answer =
+            RangeResponse response =
                     page.read(keys, KeyReader.from(next).setLimit(PAGE_ROWS).build());
-            long all = count.rows() + answer.getCount();
+            long all = count.rows() + response.getCount();
             count.add(page);
-            more = answer.getMore();
+            more = response.getMore();
             next = KeyReader.after(page.lastKey());
             countedPercent = (int) Math.max(1, 100 * count.rows() / Math.max(1, all));
-            if (more && inSmallSteps) {
-                TimeUnit.NANOSECONDS.sleep(REST * (System.nanoTime() - startNanos));
+            if (more && throttled) {
+                TimeUnit.NANOSECONDS.sleep(PAGE_PAUSE_FACTOR * (System.nanoTime() - startNanos));
             }
         }
         SpaceResponse usage = SpaceResponse.newBuilder()
@@ -202,6 +205,6 @@ public final class SpaceMonitor {
                 .addAllMostWritten(count.mostWritten())
                 .build();
         long now = clock.millis();
-        return new Counted(usage, began, now + Math.max(FRESH_MILLIS, PAUSE * (now - began)));
+        return new ScanResult(usage, began, now + Math.max(FRESH_MILLIS, SCAN_PAUSE_FACTOR * (now - began)));
     }
 }

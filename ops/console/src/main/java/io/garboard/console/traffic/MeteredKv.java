@@ -1,7 +1,7 @@
 package io.garboard.console.traffic;
 
 import io.garboard.core.error.EtcdError;
-import io.garboard.core.row.AnswerBuffer;
+import io.garboard.core.row.ResponseBuffer;
 import io.garboard.core.service.KvService;
 import io.garboard.core.service.KvTarget;
 import io.garboard.core.service.RequestContext;
@@ -30,7 +30,7 @@ public final class MeteredKv implements KvService {
     }
 
     private <T> ResponseCallback<T> counted(RequestContext context, Object request, ResponseCallback<T> callback) {
-        TrafficMonitor.Period period = traffic.wanted();
+        TrafficMonitor.Period period = traffic.sample();
         return period == null
                 ? callback
                 : new CountedCallback<>(
@@ -94,7 +94,7 @@ public final class MeteredKv implements KvService {
     public void range(
             RequestContext context,
             RangeRequest request,
-            AnswerBuffer buffer,
+            ResponseBuffer buffer,
             ResponseCallback<RangeResponse> callback) {
         inner.range(context, request, buffer, counted(context, request, callback));
     }

@@ -32,20 +32,20 @@ import org.jspecify.annotations.Nullable;
 public final class TrafficMonitor {
 
     private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(2);
-    private static final long GIVEN_UP_NANOS = TimeUnit.SECONDS.toNanos(30);
+    private static final long IDLE_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
     private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
     /** The maximum sampling rate, which is enough to identify the busy clients. */
-    private static final int SAMPLES_A_SECOND = 1_000;
+    private static final int SAMPLES_PER_SECOND = 1_000;
 
     private static final int FLOWS_MAX = 10_000;
     private static final int FLOWS_SHOWN = 500;
     private static final int SLOW_SHOWN = 100;
 
-    /** Groups requests by values that are cheap to get. {@code place} is the key up to its last slash. */
-    record Kind(String operation, ByteString place, Caller caller) {
+    /** Groups requests by values that are cheap to get. {@code directory} is the key up to its last slash. */
+    record FlowKey(String operation, ByteString directory, Caller caller) {
 
         private Flow named(KubernetesPrefixes kubernetes) {
-            KubernetesKey key = kubernetes.parseDirectory(place);
+            KubernetesKey key = kubernetes.parseDirectory(directory);
             return Flow.newBuilder()
                     .setOperation(operation)
                     .setResource(key.resource())
@@ -61,10 +61,10 @@ public final class TrafficMonitor {
     }
 
     /** A slow request. Its resource and client names are resolved only when the monitor is polled. */
-    private record Slow(long timeMillis, Kind kind, long tookNanos) {
+    private record Slow(long timeMillis, FlowKey flowKey, long tookNanos) {
 
         private SlowRequest named(KubernetesPrefixes kubernetes) {
-            Flow flow = kind.named(kubernetes);
+            Flow flow = flowKey.named(kubernetes);
             return SlowRequest.newBuilder()
                     .setTimeMillis(timeMillis)
                     .setOperation(flow.getOperation())
@@ -76,11 +76,11 @@ public final class TrafficMonitor {
         }
     }
 
-    /** The counts of one measurement period, in which one of every {@code oneOf} requests is sampled. */
-    record Period(long startNanos, int oneOf, ConcurrentMap<Kind, Sum> sums) {
+    /** The counts of one measurement period, in which one of every {@code sampleInterval} requests is sampled. */
+    record Period(long startNanos, int sampleInterval, ConcurrentMap<FlowKey, Sum> sums) {
 
-        private static Period from(long nanos, int oneOf) {
-            return new Period(nanos, oneOf, new ConcurrentHashMap<>());
+        private static Period from(long nanos, int sampleInterval) {
+            return new Period(nanos, sampleInterval, new ConcurrentHashMap<>());
         }
 
         private long requests() {
@@ -97,7 +97,7 @@ public final class TrafficMonitor {
     /** The period that is being counted; null while no client polls the monitor. */
     private volatile @Nullable Period current;
 
-    private volatile long askedNanos;
+    private volatile long lastPollNanos;
     /** Guarded by this. */
     private TrafficResponse last = TrafficResponse.getDefaultInstance();
 
@@ -113,10 +113,11 @@ public final class TrafficMonitor {
 
     /** Decides whether to sample the next request. Returns the period to count it in, or null to skip it. */
     @Nullable
-    Period wanted() {
+    Period sample() {
         Period period = current;
         return period != null
-                        && (period.oneOf == 1 || ThreadLocalRandom.current().nextInt(period.oneOf) == 0)
+                        && (period.sampleInterval == 1
+                                || ThreadLocalRandom.current().nextInt(period.sampleInterval) == 0)
                 ? period
                 : null;
     }
@@ -124,22 +125,22 @@ public final class TrafficMonitor {
     /** Counts a finished request. Runs on the member's loops, so it must be cheap and must not throw. */
     void count(Period period, RequestContext context, KvTarget target, long startedNanos) {
         long now = nanoTime();
-        if (now - askedNanos > GIVEN_UP_NANOS) {
+        if (now - lastPollNanos > IDLE_TIMEOUT_NANOS) {
             current = null;
             return;
         }
-        Kind kind = new Kind(target.operation(), target.directory(), context.caller());
-        Sum sum = period.sums.get(kind);
+        FlowKey flowKey = new FlowKey(target.operation(), target.directory(), context.caller());
+        Sum sum = period.sums.get(flowKey);
         if (sum == null && period.sums.size() < FLOWS_MAX) {
-            sum = period.sums.computeIfAbsent(kind, added -> new Sum());
+            sum = period.sums.computeIfAbsent(flowKey, added -> new Sum());
         }
         if (sum != null) {
-            sum.requests.add(period.oneOf);
-            sum.nanos.add((now - startedNanos) * period.oneOf);
+            sum.requests.add(period.sampleInterval);
+            sum.nanos.add((now - startedNanos) * period.sampleInterval);
         }
         if (now - startedNanos > SLOW_NANOS) {
             synchronized (slow) {
-                slow.addFirst(new Slow(clock.millis(), kind, now - startedNanos));
+                slow.addFirst(new Slow(clock.millis(), flowKey, now - startedNanos));
                 if (slow.size() > SLOW_SHOWN) {
                     slow.removeLast();
                 }
@@ -158,16 +159,16 @@ public final class TrafficMonitor {
     }
 
     /** Returns the traffic of the last completed period. The first call starts the counting, and has no flows. */
-    public synchronized TrafficResponse ask() {
+    public synchronized TrafficResponse poll() {
         long now = nanoTime();
-        askedNanos = now;
+        lastPollNanos = now;
         Period counted = current;
         if (counted == null) {
             last = TrafficResponse.getDefaultInstance();
             current = Period.from(now, 1);
         } else if (now - counted.startNanos >= PERIOD_NANOS) {
-            long aSecond = counted.requests() * TimeUnit.SECONDS.toNanos(1) / (now - counted.startNanos);
-            current = Period.from(now, (int) (1 + aSecond / SAMPLES_A_SECOND));
+            long perSecond = counted.requests() * TimeUnit.SECONDS.toNanos(1) / (now - counted.startNanos);
+            current = Period.from(now, (int) (1 + perSecond / SAMPLES_PER_SECOND));
             last = TrafficResponse.newBuilder()
                     .setPeriodMillis(TimeUnit.NANOSECONDS.toMillis(now - counted.startNanos))
                     .addAllFlows(flows(counted))
@@ -184,8 +185,8 @@ public final class TrafficMonitor {
 
     private List<Flow> flows(Period period) {
         Map<Flow, Flow.Builder> flows = new HashMap<>();
-        period.sums.forEach((kind, sum) -> {
-            Flow named = kind.named(kubernetes);
+        period.sums.forEach((flowKey, sum) -> {
+            Flow named = flowKey.named(kubernetes);
             Flow.Builder flow = flows.computeIfAbsent(named, Flow::toBuilder);
             flow.setRequests(flow.getRequests() + sum.requests.sum())
                     .setTotalMicros(flow.getTotalMicros() + TimeUnit.NANOSECONDS.toMicros(sum.nanos.sum()));

@@ -78,14 +78,14 @@ class RecentChangesTest {
 
     @Test
     void theLatestComesFirst() throws Exception {
-        assertThat(changes.ask(PODS)).isEqualTo(ChangesResponse.getDefaultInstance());
+        assertThat(changes.poll(PODS)).isEqualTo(ChangesResponse.getDefaultInstance());
         assertThat(streams.get(0).watches).singleElement().satisfies(request -> {
             assertThat(request.getKey()).isEqualTo(PODS);
             assertThat(request.getRangeEnd().toStringUtf8()).isEqualTo("/registry/pods0");
         });
         streams.get(0).happen("/registry/pods/ns/a", 5, 1);
         streams.get(0).happen("/registry/pods/ns/a", 6, 0);
-        ChangesResponse answer = changes.ask(PODS);
+        ChangesResponse answer = changes.poll(PODS);
         assertThat(answer.getCount()).isEqualTo(2);
         assertThat(answer.getChangesList().stream().map(Change::getRevision)).containsExactly(6L, 5L);
         assertThat(answer.getChangesList().stream().map(Change::getBytes)).containsExactly(0L, 70L);
@@ -93,12 +93,12 @@ class RecentChangesTest {
     }
 
     @Test
-    void onlySoManyAreKept() throws Exception {
-        changes.ask(PODS);
+    void numberOfKeptChangesIsBounded() throws Exception {
+        changes.poll(PODS);
         for (int i = 1; i <= 500; i++) {
             streams.get(0).happen("/registry/pods/ns/a", i, i);
         }
-        ChangesResponse answer = changes.ask(PODS);
+        ChangesResponse answer = changes.poll(PODS);
         assertThat(answer.getCount()).isEqualTo(500);
         assertThat(answer.getChangesList()).hasSize(100);
         assertThat(answer.getChanges(0).getRevision()).isEqualTo(500);
@@ -106,21 +106,21 @@ class RecentChangesTest {
 
     /** Whoever asks every two seconds cannot read more, and the member need not read them from history. */
     @Test
-    void whatNobodyCanReadIsSkipped() throws Exception {
-        changes.ask(PODS);
+    void largeBacklogIsSkippedByReopeningTheWatch() throws Exception {
+        changes.poll(PODS);
         for (int i = 1; i <= 30_000; i++) {
             streams.get(0).happen("/registry/pods/ns/a", i, i);
         }
-        changes.ask(PODS);
+        changes.poll(PODS);
         assertThat(streams).hasSize(2);
         assertThat(streams.get(0).closed).isTrue();
         streams.get(1).happen("/registry/pods/ns/b", 40_000, 1);
-        assertThat(changes.ask(PODS).getChanges(0).getRevision()).isEqualTo(40_000);
+        assertThat(changes.poll(PODS).getChanges(0).getRevision()).isEqualTo(40_000);
     }
 
     @Test
-    void aPrefixIsGivenUpWhenNobodyAsksForIt() throws Exception {
-        changes.ask(PODS);
+    void watchOfUnusedPrefixIsClosed() throws Exception {
+        changes.poll(PODS);
         millis.addAndGet(31_000);
         changes.sweep();
         assertThat(streams.get(0).closed).isTrue();
@@ -129,19 +129,19 @@ class RecentChangesTest {
     @Test
     void prefixesAreBounded() throws Exception {
         for (int i = 0; i < 16; i++) {
-            changes.ask(ByteString.copyFromUtf8("p" + i));
+            changes.poll(ByteString.copyFromUtf8("p" + i));
         }
-        assertThatThrownBy(() -> changes.ask(PODS)).isInstanceOf(IOException.class);
-        assertThat(changes.ask(ByteString.copyFromUtf8("p3"))).isEqualTo(ChangesResponse.getDefaultInstance());
+        assertThatThrownBy(() -> changes.poll(PODS)).isInstanceOf(IOException.class);
+        assertThat(changes.poll(ByteString.copyFromUtf8("p3"))).isEqualTo(ChangesResponse.getDefaultInstance());
         changes.close();
         assertThat(streams).allMatch(stream -> stream.closed);
     }
 
     @Test
     void aLongKeyIsCutShort() throws Exception {
-        changes.ask(PODS);
+        changes.poll(PODS);
         streams.get(0).happen("/registry/pods/" + "k".repeat(100_000), 5, 1);
 
-        assertThat(changes.ask(PODS).getChanges(0).getKey().size()).isEqualTo(2_048);
+        assertThat(changes.poll(PODS).getChanges(0).getKey().size()).isEqualTo(2_048);
     }
 }

@@ -148,11 +148,11 @@ class ChecksTest {
         for (int id = 1; id <= 3; id++) {
             list.addMembersBuilder().setID(id);
         }
-        return codes(found -> PeerCheck.judge(list.build(), reports, 5, Map.of(), true, found));
+        return codes(found -> PeerCheck.findProblems(list.build(), reports, 5, Map.of(), true, found));
     }
 
     @Test
-    void aPeerIsDownOnlyIfNobodyReachesIt() {
+    void peerIsDownOnlyIfNoMemberReachesIt() {
         assertThat(seenByFirst(Map.of(1L, report(at(5), 3L), 2L, report(at(5), 3L))))
                 .containsExactly("member_down");
         assertThat(seenByFirst(Map.of(1L, report(at(5), 3L), 2L, report(at(5)))))

@@ -72,7 +72,7 @@ class ProblemListTest {
     }
 
     @Test
-    void theAnswersOfSeparatedMembersAreCombined() {
+    void responsesOfPartitionedMembersAreCombined() {
         after(0, ProblemCode.DISK_SLOW.of("slow"), ProblemCode.KEY_SERVICE_DOWN.of("down"));
         OverviewResponse.Builder first = OverviewResponse.newBuilder().addAllFindings(list.findings());
         first.addMembersBuilder().setId("a").setName("m1").setRole(MemberOverview.Role.LEADER);

@@ -52,16 +52,16 @@ class TrafficMonitorTest {
     }
 
     @Test
-    void nothingIsCountedUntilSomebodyAsks() {
+    void countingStartsWithTheFirstQuery() {
         put("a");
-        assertThat(traffic.ask()).isEqualTo(TrafficResponse.getDefaultInstance());
+        assertThat(traffic.poll()).isEqualTo(TrafficResponse.getDefaultInstance());
         pass(2);
-        assertThat(traffic.ask().getFlowsList()).isEmpty();
+        assertThat(traffic.poll().getFlowsList()).isEmpty();
     }
 
     @Test
-    void requestsAreCountedByWhatTheyAreAboutAndWhoMakesThem() {
-        traffic.ask();
+    void requestsAreCountedByTargetAndCaller() {
+        traffic.poll();
         put("a");
         put("b");
         RequestContext stranger = by("", "/10.0.0.2:4711");
@@ -89,7 +89,7 @@ class TrafficMonitorTest {
                         .build(),
                 ResponseCallback.ignore());
         pass(2);
-        TrafficResponse counted = traffic.ask();
+        TrafficResponse counted = traffic.poll();
         assertThat(counted.getPeriodMillis()).isEqualTo(2_000);
         assertThat(counted.getFlowsList().stream().map(TrafficMonitorTest::text))
                 .containsExactlyInAnyOrder(
@@ -112,43 +112,43 @@ class TrafficMonitorTest {
     }
 
     @Test
-    void allWhoAskAreToldTheSame() {
-        traffic.ask();
+    void queriesInOneIntervalGetTheSameResponse() {
+        traffic.poll();
         put("a");
         pass(3);
-        TrafficResponse first = traffic.ask();
+        TrafficResponse first = traffic.poll();
         pass(1);
-        assertThat(traffic.ask()).isEqualTo(first);
+        assertThat(traffic.poll()).isEqualTo(first);
         assertThat(first.getFlowsCount()).isEqualTo(1);
     }
 
     @Test
-    void someOfManyRequestsStandForAll() {
-        traffic.ask();
+    void heavyTrafficIsSampled() {
+        traffic.poll();
         for (int i = 0; i < 100_000; i++) {
             put("a");
         }
         pass(2);
-        assertThat(traffic.ask().getFlows(0).getRequests()).isEqualTo(100_000);
+        assertThat(traffic.poll().getFlows(0).getRequests()).isEqualTo(100_000);
         for (int i = 0; i < 100_000; i++) {
             put("a");
         }
         pass(2);
         // 2,000 samples or so: a fifth off is more than eight times their spread.
-        assertThat(traffic.ask().getFlows(0).getRequests()).isBetween(80_000L, 120_000L);
+        assertThat(traffic.poll().getFlows(0).getRequests()).isBetween(80_000L, 120_000L);
     }
 
     @Test
-    void countingEndsWhenNobodyAsksAnyMore() {
-        traffic.ask();
+    void countingStopsWhenQueriesStop() {
+        traffic.poll();
         pass(31);
         put("a");
-        assertThat(traffic.wanted()).isNull();
+        assertThat(traffic.sample()).isNull();
     }
 
     @Test
     void slowRequestsAreNoted() {
-        traffic.ask();
+        traffic.poll();
         ResponseCallback<PutResponse> late = new ResponseCallback<>() {
             @Override
             public void succeed(PutResponse response) {
@@ -163,11 +163,11 @@ class TrafficMonitorTest {
         kv.put(by("api", ""), put, late);
         // A unix socket has no port.
         kv.put(by("", "/run/garboard.sock"), put, late);
-        assertThat(traffic.ask().getSlowList()).allSatisfy(slow -> {
+        assertThat(traffic.poll().getSlowList()).allSatisfy(slow -> {
             assertThat(slow.getTookMillis()).isEqualTo(1_000);
             assertThat(slow.getResource()).isEqualTo("pods");
         });
-        assertThat(traffic.ask().getSlowList().stream().map(SlowRequest::getClient))
+        assertThat(traffic.poll().getSlowList().stream().map(SlowRequest::getClient))
                 .containsExactly("/run/garboard.sock", "api");
     }
 }

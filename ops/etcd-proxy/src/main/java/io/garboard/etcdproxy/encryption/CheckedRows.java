@@ -1,20 +1,20 @@
 package io.garboard.etcdproxy.encryption;
 
 import com.google.protobuf.UnsafeByteOperations;
-import io.garboard.core.row.AnswerBuffer;
+import io.garboard.core.row.ResponseBuffer;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /** Looks for {@link Ciphertexts} in the rows of a list as they pass into its buffer. Confined to one thread at a time. */
-final class CheckedRows implements AnswerBuffer {
-    private final AnswerBuffer target;
+final class CheckedRows implements ResponseBuffer {
+    private final ResponseBuffer target;
 
     /** The last row's buffer, not checked yet. The caller fills it before its next call to this object. */
     private @Nullable ByteBuffer unchecked;
 
     private boolean found;
 
-    CheckedRows(AnswerBuffer target) {
+    CheckedRows(ResponseBuffer target) {
         this.target = target;
     }
 

@@ -3,7 +3,7 @@ package io.garboard.etcdproxy.encryption;
 import com.google.protobuf.ByteString;
 import io.garboard.core.encryption.rules.KeyPrefixes;
 import io.garboard.core.error.EtcdError;
-import io.garboard.core.row.AnswerBuffer;
+import io.garboard.core.row.ResponseBuffer;
 import io.garboard.core.service.KvService;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.ResponseCallback;
@@ -94,7 +94,7 @@ final class GuardedKv implements KvService {
     public void range(
             RequestContext context,
             RangeRequest request,
-            AnswerBuffer buffer,
+            ResponseBuffer buffer,
             ResponseCallback<RangeResponse> callback) {
         if (isCurrent(callback)) {
             upstream.range(context, request, buffer, callback);
@@ -150,7 +150,7 @@ final class GuardedKv implements KvService {
                 .build();
         upstream.txn(context, guarded, callback.<TxnResponse>then(response -> {
             if (!response.getSucceeded()) {
-                shared.outdated(response, callback);
+                shared.failOutdated(response, callback);
             } else if (isPremature) {
                 callback.fail(
                         EtcdError.KEYS_UNAVAILABLE,

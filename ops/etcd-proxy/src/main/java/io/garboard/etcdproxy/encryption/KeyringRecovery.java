@@ -2,9 +2,9 @@ package io.garboard.etcdproxy.encryption;
 
 import com.google.protobuf.ByteString;
 import io.garboard.core.command.EncryptionState;
-import io.garboard.core.service.Answers;
 import io.garboard.core.service.KvService;
 import io.garboard.core.service.RequestContext;
+import io.garboard.core.service.Responses;
 import io.garboard.etcd.rpc.TxnRequest;
 import io.garboard.etcd.txn.Txns;
 import io.garboard.etcd.wire.TxnResponse;
@@ -64,7 +64,7 @@ final class KeyringRecovery {
         boolean isDue;
         if (shared.error().isEmpty()) {
             // While this proxy was cut off, a keyring may have been created and lost.
-            boolean wasAway = known.keyring() == null && now - seenNanos > ProxyRegister.CURRENT_NANOS;
+            boolean wasAway = known.keyring() == null && now - seenNanos > ProxyRegister.STALE_AFTER_NANOS;
             isDue = checkedRevision < 0
                     || wasAway
                     || stored.modRevision() < known.modRevision()
@@ -124,7 +124,8 @@ final class KeyringRecovery {
         for (Prefix prefix : rows.withoutWildcards(Prefix.of(stored.state()), revision)) {
             txn.addCompare(Txns.nothingNewer(prefix.start(), prefix.end(), revision));
         }
-        TxnResponse response = Answers.await(callback -> upstream.txn(RequestContext.INTERNAL, txn.build(), callback));
+        TxnResponse response =
+                Responses.await(callback -> upstream.txn(RequestContext.INTERNAL, txn.build(), callback));
         if (!response.getSucceeded()) {
             throw new IOException("the upstream changed while " + KEY + " was being restored; retrying");
         }

@@ -4,10 +4,10 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.garboard.core.peer.wire.PeerEncryptionResponse;
 import io.garboard.core.peer.wire.ProxyPresence;
-import io.garboard.core.service.Answers;
 import io.garboard.core.service.Member;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.ResponseCallback;
+import io.garboard.core.service.Responses;
 import io.garboard.etcd.mvcc.KeyValue;
 import io.garboard.etcd.rpc.LeaseGrantRequest;
 import io.garboard.etcd.rpc.LeaseKeepAliveRequest;
@@ -46,7 +46,7 @@ final class ProxyRegister {
     static final long TTL_SECONDS = 10;
 
     /** How long a proxy may serve after it last read the registry. */
-    static final long CURRENT_NANOS = TimeUnit.SECONDS.toNanos(TTL_SECONDS) * 8 / 10;
+    static final long STALE_AFTER_NANOS = TimeUnit.SECONDS.toNanos(TTL_SECONDS) * 8 / 10;
 
     /** Reads all shared keys, oldest first. */
     static final RangeRequest READ = RangeRequest.newBuilder()
@@ -92,7 +92,7 @@ final class ProxyRegister {
     }
 
     private static <Q, T> T await(Method<Q, T> method, Q request) throws IOException {
-        return Answers.await(callback -> method.call(RequestContext.INTERNAL, request, callback));
+        return Responses.await(callback -> method.call(RequestContext.INTERNAL, request, callback));
     }
 
     private static ByteString keyOf(long id) {
@@ -100,7 +100,7 @@ final class ProxyRegister {
     }
 
     /** Renews the lease, or gets a new one, and publishes this proxy's status if it has changed. */
-    void keep() throws IOException {
+    void renew() throws IOException {
         if (lease != 0) {
             LeaseKeepAliveResponse renewed = await(
                     upstream.lease()::keepAlive,
@@ -131,7 +131,7 @@ final class ProxyRegister {
         }
     }
 
-    /** Makes the next {@link #keep} rewrite this proxy's key if it was deleted or overwritten in the upstream. */
+    /** Makes the next {@link #renew} rewrite this proxy's key if it was deleted or overwritten in the upstream. */
     void verify(Register read) {
         if (!read.proxies().contains(new Registered(id, true, published))) {
             published = ProxyPresence.getDefaultInstance();

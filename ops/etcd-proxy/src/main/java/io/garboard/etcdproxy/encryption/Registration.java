@@ -2,7 +2,7 @@ package io.garboard.etcdproxy.encryption;
 
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.peer.wire.PeerEncryptionResponse;
-import io.garboard.core.service.Answers.RefusedException;
+import io.garboard.core.service.Responses.RefusedException;
 import io.garboard.etcdproxy.encryption.ProxyRegister.Register;
 import java.io.IOException;
 import java.util.List;
@@ -71,7 +71,7 @@ final class Registration {
 
     private void keepAlive() throws IOException {
         try {
-            register.keep();
+            register.renew();
         } catch (RefusedException e) {
             // Tolerate alarms: while etcd rejects all writes, the encryption state cannot change either.
             if (e.error() != EtcdError.NO_SPACE && e.error() != EtcdError.CORRUPT) {
@@ -99,7 +99,7 @@ final class Registration {
 
     /** Whether the registration is recent enough for this proxy to serve. */
     boolean isCurrent() {
-        return nanoClock.getAsLong() - renewedNanos < ProxyRegister.CURRENT_NANOS;
+        return nanoClock.getAsLong() - renewedNanos < ProxyRegister.STALE_AFTER_NANOS;
     }
 
     /** Whether this proxy's registration is fresh enough to serve. If not, runs {@code later} after its renewal. */

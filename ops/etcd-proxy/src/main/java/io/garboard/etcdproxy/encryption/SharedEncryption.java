@@ -175,7 +175,7 @@ public final class SharedEncryption implements EncryptionService, AutoCloseable 
     }
 
     @Override
-    public void ask(Consumer<List<MemberAnswer>> done) {
+    public void ask(Consumer<List<MemberResponse>> done) {
         try {
             done.accept(transitions.survey(this::ownStatus));
         } catch (IOException e) {

@@ -87,7 +87,8 @@ record SharedState(
             return true;
         }
         return keyring == null
-                ? earlier.state.getSecretPrefixesCount() == 0 && SharedStateChanges.isForHistoryAlone(earlier.state)
+                ? earlier.state.getSecretPrefixesCount() == 0
+                        && SharedStateChanges.onlyHistoryNeedsFormerPrefixes(earlier.state)
                 : descends(keyring, before);
     }
 

@@ -44,13 +44,13 @@ final class SharedStateChanges {
     }
 
     /** Accepts plaintext at any revision, because old revisions are never rewritten. */
-    static EncryptionState admittingHistory(EncryptionState next) {
+    static EncryptionState allowingPlaintext(EncryptionState next) {
         return next.getSecretPrefixesCount() == 0
                 ? next
                 : next.toBuilder().setPlainUntilRevision(Long.MAX_VALUE).build();
     }
 
-    /** Keeps the old keyring and former prefixes, which old revisions need until {@link #forgettingHistory}. */
+    /** Keeps the old keyring and former prefixes, which old revisions need until {@link #droppingFormerPrefixes}. */
     static EncryptionState keepingKeys(EncryptionState old, EncryptionState next) {
         return next.toBuilder()
                 .setKeyring(old.getKeyring())
@@ -62,14 +62,14 @@ final class SharedStateChanges {
     }
 
     /** Whether re-encryption is complete, so that only old revisions need the former prefixes. */
-    static boolean isForHistoryAlone(EncryptionState state) {
+    static boolean onlyHistoryNeedsFormerPrefixes(EncryptionState state) {
         return state.getReencryption().getComplete()
                 && state.getReencryption().getUnreadable() == 0
                 && state.getFormerPrefixesCount() > 0;
     }
 
     /** Drops the former prefixes, and the keyring if no prefix is encrypted any more. */
-    static EncryptionState forgettingHistory(EncryptionState state) {
+    static EncryptionState droppingFormerPrefixes(EncryptionState state) {
         EncryptionState.Builder next = state.toBuilder()
                 .setVersion(state.getVersion() + 1)
                 .clearFormerPrefixes()

@@ -82,20 +82,20 @@ final class SharedStateKey {
         if (!isUsable(callback)) {
             return;
         }
-        EncryptionState lenient = SharedStateChanges.admittingHistory(next);
+        EncryptionState lenient = SharedStateChanges.allowingPlaintext(next);
         txn.addSuccess(SharedState.write(lenient)).addAllSuccess(more).addFailure(SharedState.READ);
         upstream.txn(RequestContext.INTERNAL, txn.build(), callback.<TxnResponse>then(response -> {
             if (response.getSucceeded()) {
                 publish(SharedState.of(lenient, response.getHeader().getRevision()));
                 callback.succeed(lenient);
             } else {
-                outdated(response, callback);
+                failOutdated(response, callback);
             }
         }));
     }
 
     /** Fails a request whose comparison failed. Publishes the state in the response first, so that a retry uses it. */
-    void outdated(TxnResponse response, ResponseCallback<?> callback) {
+    void failOutdated(TxnResponse response, ResponseCallback<?> callback) {
         try {
             publish(SharedState.of(response.getResponses(0).getResponseRange()));
         } catch (IOException e) {

@@ -6,7 +6,7 @@ import io.garboard.core.command.EncryptionState;
 import io.garboard.core.encryption.rules.StateChanges;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.peer.wire.PeerEncryptionResponse;
-import io.garboard.core.service.EncryptionService.MemberAnswer;
+import io.garboard.core.service.EncryptionService.MemberResponse;
 import io.garboard.core.service.ResponseCallback;
 import io.garboard.etcd.rpc.Compare;
 import io.garboard.etcd.rpc.Compare.CompareResult;
@@ -37,17 +37,17 @@ final class StateTransitions {
     }
 
     /** Reads the encryption status that each proxy last published. Blocks. */
-    List<MemberAnswer> survey(Supplier<PeerEncryptionResponse> ownStatus) throws IOException {
+    List<MemberResponse> survey(Supplier<PeerEncryptionResponse> ownStatus) throws IOException {
         Register all = register.read();
         long completeIndex = shared.current().state().getReencryption().getCompleteIndex();
         long compacted = completeIndex > 0 && rows.isCompacted(completeIndex) ? completeIndex : 0;
-        List<MemberAnswer> statuses = new ArrayList<>();
+        List<MemberResponse> statuses = new ArrayList<>();
         long oldest = all.proxies().isEmpty() ? 0 : Long.MAX_VALUE;
         for (Registered proxy : all.proxies()) {
             PeerEncryptionResponse status =
                     proxy.self() ? ownStatus.get() : proxy.presence().getEncryption();
             oldest = Math.min(oldest, status.getStateVersion());
-            statuses.add(new MemberAnswer(
+            statuses.add(new MemberResponse(
                     new ClusterMember(proxy.id(), proxy.presence().getName(), List.of(), List.of(), false),
                     proxy.self(),
                     status.toBuilder().setForgottenIndex(compacted).build()));

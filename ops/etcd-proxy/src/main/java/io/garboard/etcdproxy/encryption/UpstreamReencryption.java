@@ -6,9 +6,9 @@ import io.garboard.core.command.RewrittenRow;
 import io.garboard.core.encryption.rules.StateChanges;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.peer.wire.PeerEncryptionResponse;
-import io.garboard.core.service.Answers;
-import io.garboard.core.service.Answers.RefusedException;
 import io.garboard.core.service.ResponseCallback;
+import io.garboard.core.service.Responses;
+import io.garboard.core.service.Responses.RefusedException;
 import io.garboard.encryption.member.MemberEncryption;
 import io.garboard.etcd.mvcc.KeyValue;
 import io.garboard.etcd.rpc.PutRequest;
@@ -76,12 +76,12 @@ record UpstreamReencryption(SharedStateKey shared, UpstreamRows rows) {
     void dropFormerPrefixes() throws IOException {
         SharedState now = shared.current();
         EncryptionState state = now.state();
-        if (!SharedStateChanges.isForHistoryAlone(state)
+        if (!SharedStateChanges.onlyHistoryNeedsFormerPrefixes(state)
                 || !rows.isCompacted(state.getReencryption().getCompleteIndex())) {
             return;
         }
         try {
-            replace(now, SharedStateChanges.forgettingHistory(state));
+            replace(now, SharedStateChanges.droppingFormerPrefixes(state));
             LOG.info("no encrypted values remain under {}", MemberEncryption.texts(state.getFormerPrefixesList()));
         } catch (RefusedException e) {
             if (e.error() != EtcdError.ENCRYPTION_CHANGED) {
@@ -92,6 +92,6 @@ record UpstreamReencryption(SharedStateKey shared, UpstreamRows rows) {
 
     private void replace(SharedState now, EncryptionState next) throws IOException {
         TxnRequest.Builder txn = TxnRequest.newBuilder().addCompare(now.isCurrent());
-        var unused = Answers.<EncryptionState>await(callback -> shared.replace(txn, List.of(), next, callback));
+        var unused = Responses.<EncryptionState>await(callback -> shared.replace(txn, List.of(), next, callback));
     }
 }

@@ -5,12 +5,12 @@ import io.garboard.core.encryption.rules.KeyPrefixes;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.row.BoundedPage;
 import io.garboard.core.row.Revision;
-import io.garboard.core.service.Answers;
-import io.garboard.core.service.Answers.RefusedException;
 import io.garboard.core.service.EncryptionService;
 import io.garboard.core.service.EncryptionService.RowVisitor;
 import io.garboard.core.service.KvService;
 import io.garboard.core.service.RequestContext;
+import io.garboard.core.service.Responses;
+import io.garboard.core.service.Responses.RefusedException;
 import io.garboard.core.task.HeapShare;
 import io.garboard.encryption.cipher.CiphertextHeader;
 import io.garboard.encryption.keyring.Keyring;
@@ -133,7 +133,7 @@ final class UpstreamRows {
             RangeRequest request = next.setLimit(rowsMax).setRevision(revision).build();
             BoundedPage page = new BoundedPage(PAGE_BYTES);
             RangeResponse response = page.addTo(
-                    Answers.await(callback -> upstream.range(RequestContext.INTERNAL, request, page, callback)));
+                    Responses.await(callback -> upstream.range(RequestContext.INTERNAL, request, page, callback)));
             if (revision == 0) {
                 scannedRevision = response.getHeader().getRevision();
             }
@@ -153,7 +153,7 @@ final class UpstreamRows {
                 .build();
         try {
             var unused =
-                    Answers.<RangeResponse>await(callback -> upstream.range(RequestContext.INTERNAL, past, callback));
+                    Responses.<RangeResponse>await(callback -> upstream.range(RequestContext.INTERNAL, past, callback));
             return false;
         } catch (RefusedException e) {
             if (e.error() == EtcdError.COMPACTED) {

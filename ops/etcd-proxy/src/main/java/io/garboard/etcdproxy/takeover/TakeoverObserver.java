@@ -50,7 +50,7 @@ public final class TakeoverObserver {
     private final LongSupplier nanoClock;
 
     /** The upstream's id and migration keys as last read; null until the upstream has responded. */
-    private @Nullable Marks known;
+    private @Nullable Marks upstreamMarks;
 
     private boolean wasInUse;
     private long inUseNanos;
@@ -71,7 +71,7 @@ public final class TakeoverObserver {
                 && nanoClock.getAsLong() - inUseNanos < TimeUnit.MILLISECONDS.toNanos(Takeover.READ_LEASE_MILLIS);
         Verdict verdict = isUnfenced && missedNothing
                 ? Verdict.UPSTREAM
-                : decide(alarms == null && known != null ? null : marks(upstream), isUnfenced);
+                : decide(alarms == null && upstreamMarks != null ? null : marks(upstream), isUnfenced);
         if (alarms != null && verdict == Verdict.UPSTREAM) {
             wasInUse = true;
             inUseNanos = began;
@@ -84,7 +84,7 @@ public final class TakeoverObserver {
         // The upstream's address may by now belong to the target of the next migration.
         boolean isCopy = own != null && own.isCopy();
         if (own != null && !isCopy) {
-            known = own;
+            upstreamMarks = own;
         }
         boolean isWritable = isUnfenced && own != null && !isCopy;
         if (isWritable && wasInUse && !isSwitching()) {
@@ -107,7 +107,7 @@ public final class TakeoverObserver {
         if (next.isCopy() || next.takeover.getValue().isEmpty()) {
             return false;
         }
-        Marks own = known;
+        Marks own = upstreamMarks;
         if (own == null) {
             // The successor has taken over from some cluster, but may since have been replaced itself.
             return !next.isSwitching();
@@ -119,7 +119,7 @@ public final class TakeoverObserver {
 
     /** Whether a switch away from the upstream was started and not rolled back, as far as is known. */
     public boolean isSwitching() {
-        return known != null && known.isSwitching();
+        return upstreamMarks != null && upstreamMarks.isSwitching();
     }
 
     /** Whether the upstream had an alarm other than a fence when it was last seen in use. */

@@ -9,9 +9,9 @@ import io.garboard.client.UpstreamConfig;
 import io.garboard.client.UpstreamMember;
 import io.garboard.config.ListenUrl;
 import io.garboard.core.error.EtcdError;
-import io.garboard.core.row.AnswerBuffer;
-import io.garboard.core.service.Answers;
+import io.garboard.core.row.ResponseBuffer;
 import io.garboard.core.service.KvService;
+import io.garboard.core.service.Responses;
 import io.garboard.core.task.MemberThreads;
 import io.garboard.etcd.mvcc.KeyValue;
 import io.garboard.etcd.rpc.DeleteRangeRequest;
@@ -129,7 +129,7 @@ class ProxiedKvTest {
                 .build());
     }
 
-    private static final class Counter implements AnswerBuffer {
+    private static final class Counter implements ResponseBuffer {
         long bytes;
 
         @Override
@@ -145,7 +145,7 @@ class ProxiedKvTest {
     }
 
     private CompletableFuture<RangeResponse> list(RangeRequest request, Counter rows) {
-        return Answers.ask(callback -> loop.execute(() -> kv.range(INTERNAL, request, rows, callback)));
+        return Responses.ask(callback -> loop.execute(() -> kv.range(INTERNAL, request, rows, callback)));
     }
 
     @Test
@@ -216,7 +216,7 @@ class ProxiedKvTest {
                 .addSuccess(
                         Txns.txn(TxnRequest.newBuilder().addFailure(operation).build()))
                 .build();
-        assertThatThrownBy(Answers.<TxnResponse>ask(callback -> kv.txn(INTERNAL, txn, callback))::join)
+        assertThatThrownBy(Responses.<TxnResponse>ask(callback -> kv.txn(INTERNAL, txn, callback))::join)
                 .hasMessageContaining(reason);
     }
 }

@@ -12,9 +12,10 @@ import java.util.function.Supplier;
 /**
  * Reports the problems that a member's backup task has found in the backup store.
  *
- * @param writersFull supplies the name of the newest full backup, as reported by the member that writes backups
+ * @param newestFullBackup supplies the name of the newest full backup, as reported by the member that writes backups
  */
-public record BackupStoreCheck(BackupTask task, boolean selfManaged, Supplier<String> writersFull) implements Check {
+public record BackupStoreCheck(BackupTask task, boolean selfManaged, Supplier<String> newestFullBackup)
+        implements Check {
 
     @Override
     public void run(Consumer<Problem> found) {
@@ -29,7 +30,7 @@ public record BackupStoreCheck(BackupTask task, boolean selfManaged, Supplier<St
                             + rival)
                     .about("backups"));
         }
-        task.lacks(writersFull.get())
+        task.checkSharedStore(newestFullBackup.get())
                 .ifPresent(name -> found.accept(ProblemCode.BACKUP_STORE_SPLIT.of(
                         "The members do not share one backup store: this one lacks " + name)));
         task.otherLineages().forEach(other -> found.accept(problem(other).about(other.timeline())));

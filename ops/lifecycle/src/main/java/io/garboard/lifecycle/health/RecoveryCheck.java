@@ -35,7 +35,7 @@ public record RecoveryCheck(
     public void run(Consumer<Problem> found) {
         MembershipControl cluster = member.membership();
         long id = cluster.status().memberId();
-        cluster.members().stream().filter(each -> each.id() == id).forEach(self -> checkListing(self, found));
+        cluster.members().stream().filter(each -> each.id() == id).forEach(self -> checkOwnMembership(self, found));
         if (flags.goal() == null && !member.hasLeader()) {
             found.accept(noQuorum());
         }
@@ -77,7 +77,7 @@ public record RecoveryCheck(
         return "Remove " + flag + " from the configuration of " + flags.name() + ", and restart it";
     }
 
-    private void checkListing(ClusterMember self, Consumer<Problem> found) {
+    private void checkOwnMembership(ClusterMember self, Consumer<Problem> found) {
         String id = Long.toHexString(self.id());
         if (advertised.isEmpty()
                 || !Collections.disjoint(advertised, self.peerUrls())

@@ -24,8 +24,8 @@ public final class BackupRestoration {
             throws IOException {
         return ChainReader.withFallback(store, first, plan -> {
             ChainReader.Result[] result = new ChainReader.Result[1];
-            target.make(bumpRevisions, (engine, work) -> {
-                result[0] = new ChainReader(store, work).restore(plan, engine, bumpRevisions, leftBytes);
+            target.make(bumpRevisions, (backend, work) -> {
+                result[0] = new ChainReader(store, work).restore(plan, backend, bumpRevisions, leftBytes);
                 return plan.revision();
             });
             return result[0];

@@ -1,7 +1,7 @@
 package io.garboard.lifecycle.restore;
 
 import io.garboard.backup.BackupFile;
-import io.garboard.backup.BackupHistory;
+import io.garboard.backup.StoredLineage;
 import io.garboard.config.ErrorText;
 import io.garboard.core.peer.wire.StoredBackups;
 import io.garboard.lifecycle.startup.StartEnvironment;
@@ -20,19 +20,19 @@ final class LaterBackups {
     private static final long RELIST_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     /** How long the advice to the operator waits for a slow backup store before an error is reported. */
-    private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(30);
+    private static final long LISTING_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-    private final Callable<Optional<BackupHistory>> listing;
+    private final Callable<Optional<StoredLineage>> listing;
     private final StartEnvironment environment;
     private final long waitMillis;
-    private StoreRequest<Optional<BackupHistory>> request;
+    private StoreRequest<Optional<StoredLineage>> request;
     private StoredBackups known = StoredBackups.getDefaultInstance();
     private long revision = -1;
     private long beganNanos;
     private long askedNanos;
     private long listedNanos;
 
-    LaterBackups(Callable<Optional<BackupHistory>> listing, StartEnvironment environment, long waitMillis) {
+    LaterBackups(Callable<Optional<StoredLineage>> listing, StartEnvironment environment, long waitMillis) {
         this.listing = listing;
         this.environment = environment;
         this.waitMillis = waitMillis;
@@ -66,7 +66,7 @@ final class LaterBackups {
             known = found.build();
             listedNanos = now;
         } catch (IOException e) {
-            if (!known.getListed() && (!request.isPending() || now - beganNanos >= PATIENCE_NANOS)) {
+            if (!known.getListed() && (!request.isPending() || now - beganNanos >= LISTING_TIMEOUT_NANOS)) {
                 known = StoredBackups.newBuilder().setError(ErrorText.of(e)).build();
             }
         }

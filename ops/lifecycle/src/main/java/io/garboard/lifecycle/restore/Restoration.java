@@ -1,8 +1,8 @@
 package io.garboard.lifecycle.restore;
 
 import io.garboard.core.backup.SavedState;
+import io.garboard.core.datadir.BackendOpener;
 import io.garboard.core.datadir.DataDir;
-import io.garboard.core.datadir.Engines;
 import io.garboard.core.datadir.Swap;
 import io.garboard.core.member.bootstrap.LogBootstrap;
 import io.garboard.lifecycle.restore.StoppedDirectory.Purpose;
@@ -26,7 +26,7 @@ import java.util.function.LongConsumer;
  * @param dir the data directory to create
  * @param cluster the member's identity and its cluster's initial members, as a first start would determine them
  */
-public record Restoration(DataDir dir, Engines engines, Bootstrap.Result cluster, StartEnvironment environment) {
+public record Restoration(DataDir dir, BackendOpener backends, Bootstrap.Result cluster, StartEnvironment environment) {
 
     /** Restore options. See {@link SavedState#open} for the hash check, and {@link SavedState#fill} for the bump. */
     public record Options(boolean skipHash, long bumpRevisions) {}
@@ -44,13 +44,13 @@ public record Restoration(DataDir dir, Engines engines, Bootstrap.Result cluster
             throws IOException {
         DataDir source = DataDir.of(dir.disk(), file, null);
         if (Files.isDirectory(file) && DirState.isGarboards(source)) {
-            return make(options.bumpRevisions(), (engine, work) -> {
+            return make(options.bumpRevisions(), (backend, work) -> {
                 StoppedDirectory.Content member = stopped.read(
                         source, work, options.skipHash() ? Purpose.LENIENT_RESTORE : Purpose.RESTORE, warnings);
                 try (SavedState state = member.state()) {
                     state.corruptionWarning().ifPresent(warnings);
                     splitWarning(member.voters()).ifPresent(warnings);
-                    return state.fill(engine, options.bumpRevisions(), leftBytes);
+                    return state.fill(backend, options.bumpRevisions(), leftBytes);
                 }
             });
         }
@@ -71,7 +71,8 @@ public record Restoration(DataDir dir, Engines engines, Bootstrap.Result cluster
                 var unused = state.check();
             }
             return make(
-                    options.bumpRevisions(), (engine, work) -> state.fill(engine, options.bumpRevisions(), leftBytes));
+                    options.bumpRevisions(),
+                    (backend, work) -> state.fill(backend, options.bumpRevisions(), leftBytes));
         }
     }
 
@@ -80,7 +81,7 @@ public record Restoration(DataDir dir, Engines engines, Bootstrap.Result cluster
      * listing the members, which creates a separate cluster on each machine.
      */
     public Optional<String> splitWarning(int savedVoters) {
-        return savedVoters > 1 && cluster.settings().founders().size() == 1
+        return savedVoters > 1 && cluster.settings().initialMembers().size() == 1
                 ? Optional.of(
                         "the saved cluster has " + savedVoters
                                 + " voting members, and the restored one has only this one, whatever"
@@ -89,15 +90,15 @@ public record Restoration(DataDir dir, Engines engines, Bootstrap.Result cluster
                 : Optional.empty();
     }
 
-    /** Creates a member with the rows that {@code filling} writes, and returns its starting revision. */
-    public long make(long bumpRevisions, StagedMember.Filling filling) throws IOException {
-        try (StagedMember made = StagedMember.create(dir)) {
-            long revision = made.fill(engines, 0, environment.random(), filling);
+    /** Creates a member with the rows that {@code loader} writes, and returns its starting revision. */
+    public long make(long bumpRevisions, StagedMember.RowLoader loader) throws IOException {
+        try (StagedMember staged = StagedMember.create(dir)) {
+            long revision = staged.fill(backends, 0, environment.random(), loader);
             LogBootstrap.create(
                     environment.wal(dir),
-                    made.wal(),
+                    staged.wal(),
                     cluster.identity(),
-                    cluster.settings().founders(),
+                    cluster.settings().initialMembers(),
                     List.of());
             new Swap(dir).commitMember();
             return revision + bumpRevisions;

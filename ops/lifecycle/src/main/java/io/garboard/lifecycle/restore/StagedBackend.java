@@ -4,8 +4,8 @@ import io.garboard.backup.ChainReader;
 import io.garboard.backup.RestorePlan;
 import io.garboard.core.backup.LineageStore;
 import io.garboard.core.backup.Workspace;
+import io.garboard.core.datadir.BackendOpener;
 import io.garboard.core.datadir.DataDir;
-import io.garboard.core.datadir.Engines;
 import io.garboard.core.datadir.Name;
 import io.garboard.core.datadir.Swap;
 import io.garboard.core.member.bootstrap.LogBootstrap;
@@ -31,7 +31,7 @@ final class StagedBackend {
     private final StartEnvironment environment;
     private final DataDir dir;
     private final BackupStore store;
-    private final Engines engines;
+    private final BackendOpener backends;
     private final RestorePlan plan;
     private final long bump;
     /** Identifies the staged state. Changes when the restore setting resolves to another, such as a new backup. */
@@ -53,7 +53,7 @@ final class StagedBackend {
         this.progressNanos = environment.nanoClock().getAsLong();
         this.dir = dir;
         this.store = store;
-        this.engines = host.engines(backend);
+        this.backends = host.backends(backend);
         this.plan = plan;
         this.bump = bump;
         this.id = plan.end().timeline() + "-i" + plan.end().index() + "-r" + plan.revision() + "-" + bump + "-"
@@ -93,9 +93,9 @@ final class StagedBackend {
 
     private ChainReader.Result load(RestorePlan attempt, Workspace work) throws IOException {
         new Swap(dir).discardStaged();
-        try (StateMachineStorage engine = engines.open(dir.path(Name.RESTORED))) {
-            ChainReader.Result result = new ChainReader(store, work).restore(attempt, engine, bump, this::progress);
-            sizeBytes = engine.size().inUseBytes();
+        try (StateMachineStorage backend = backends.open(dir.path(Name.RESTORED))) {
+            ChainReader.Result result = new ChainReader(store, work).restore(attempt, backend, bump, this::progress);
+            sizeBytes = backend.size().inUseBytes();
             return result;
         } catch (StorageException e) {
             throw new IOException(e.getMessage(), e);
@@ -116,16 +116,16 @@ final class StagedBackend {
         if (!dir.isUsed(Name.RESTORED)) {
             throw new IOException(dir.path(Name.RESTORED) + " was deleted");
         }
-        try (StateMachineStorage engine = engines.open(dir.path(Name.RESTORED))) {
+        try (StateMachineStorage backend = backends.open(dir.path(Name.RESTORED))) {
             // The old cluster has continued to write backups since this backend was staged.
-            LineageStore.addReplaced(engine, plan.replacedTimelines());
-            LogBootstrap.begin(engine);
+            LineageStore.addReplaced(backend, plan.replacedTimelines());
+            LogBootstrap.initializeRestored(backend);
             reset.run();
-            WalBinding.create(engine, dir.markers().wal(), environment.random());
-            engine.sync();
+            WalBinding.create(backend, dir.markers().wal(), environment.random());
+            backend.sync();
         } catch (StorageException e) {
             throw new IOException(e.getMessage(), e);
         }
-        new Swap(dir).commitEngine(dir.path(Name.RESTORED));
+        new Swap(dir).commitBackend(dir.path(Name.RESTORED));
     }
 }

@@ -2,7 +2,6 @@ package io.garboard.lifecycle.restore;
 
 import io.garboard.backup.AmbiguousRestoreException;
 import io.garboard.backup.BackupFile;
-import io.garboard.backup.BackupHistory;
 import io.garboard.backup.Catalog;
 import io.garboard.backup.EncryptedStore;
 import io.garboard.backup.OutageException;
@@ -12,12 +11,13 @@ import io.garboard.backup.RestoreRecord;
 import io.garboard.backup.RestoreTarget;
 import io.garboard.backup.RevisionBump;
 import io.garboard.backup.SavedMember;
+import io.garboard.backup.StoredLineage;
 import io.garboard.config.ErrorText;
 import io.garboard.core.backup.Workspace;
 import io.garboard.core.cluster.ClusterMember;
 import io.garboard.core.command.EncryptionState;
+import io.garboard.core.datadir.BackendOpener;
 import io.garboard.core.datadir.DataDir;
-import io.garboard.core.datadir.Engines;
 import io.garboard.core.datadir.Markers;
 import io.garboard.core.datadir.Name;
 import io.garboard.core.member.bootstrap.LogBootstrap;
@@ -55,17 +55,17 @@ public final class StoreBackups implements Backups {
     private static final int IDLE_INTERVALS = 3;
 
     private static final Duration IDLE_MAX = Duration.ofMinutes(2);
-    private static final long FURTHEST_WAIT_MILLIS = 2_000;
+    private static final long NEWEST_BACKUP_WAIT_MILLIS = 2_000;
 
     public interface Host {
 
-        Engines engines(String backend);
+        BackendOpener backends(String backend);
 
         /** Fails unless the member's key service unwraps the keyring of a restored state. */
         void checkKeys(EncryptionState state) throws IOException;
 
         /** Stages a restore while the member runs, using only the memory and disk space that the member can spare. */
-        StagedRestore beside(Path scratch, Staging staging) throws IOException;
+        StagedRestore stageWhileRunning(Path scratch, Staging staging) throws IOException;
     }
 
     public interface Staging {
@@ -105,11 +105,11 @@ public final class StoreBackups implements Backups {
     }
 
     /** Registers the member once it runs. Call before {@link #superseded}. */
-    public void running(SavedMember member, long revision) {
+    public void onMemberStarted(SavedMember member, long revision) {
         if (store != null) {
             check = new SupersededCheck(store, member, revision, environment.background());
             BackupStore listed = store;
-            later = new LaterBackups(() -> member.continuationIn(listed), environment, FURTHEST_WAIT_MILLIS);
+            later = new LaterBackups(() -> member.continuationIn(listed), environment, NEWEST_BACKUP_WAIT_MILLIS);
         }
     }
 
@@ -120,7 +120,7 @@ public final class StoreBackups implements Backups {
         }
         // An empty listing allows a new cluster to be bootstrapped, so it is never served from the cache.
         if (listing == null
-                || listing.histories() == Histories.NONE
+                || listing.lineages() == Lineages.NONE
                 || !Objects.equals(setting, listedFor)
                 || environment.nanoClock().getAsLong() - listedNanos >= LISTING_NANOS) {
             listing = list(store, setting);
@@ -146,14 +146,14 @@ public final class StoreBackups implements Backups {
                     .filter(record -> record.isBackedUp(catalog))
                     .map(RestoreRecord::id)
                     .collect(Collectors.toSet());
-            List<BackupHistory> heads = catalog.heads();
+            List<StoredLineage> heads = catalog.heads();
             return new Listing(
                     heads.isEmpty()
-                            ? Histories.NONE
+                            ? Lineages.NONE
                             : heads.size() > 1
-                                    ? Histories.SEVERAL
-                                    : isInUse(heads.get(0).last()) ? Histories.IN_USE : Histories.ONE,
-                    heads.stream().map(BackupHistory::describe).collect(Collectors.joining("; ")),
+                                    ? Lineages.SEVERAL
+                                    : isInUse(heads.get(0).last()) ? Lineages.IN_USE : Lineages.ONE,
+                    heads.stream().map(StoredLineage::describe).collect(Collectors.joining("; ")),
                     restoreIds,
                     setting == null ? "" : impossible(catalog, setting),
                     heads.stream()
@@ -166,7 +166,7 @@ public final class StoreBackups implements Backups {
     }
 
     @Override
-    public StoredBackups furthest(long ownRevision) {
+    public StoredBackups newestInOwnLineage(long ownRevision) {
         return later == null ? StoredBackups.newBuilder().setListed(true).build() : later.get(ownRevision);
     }
 
@@ -211,7 +211,7 @@ public final class StoreBackups implements Backups {
                 staged.plan().revision(),
                 staged.plan().chain().size());
         Path scratch = dir.path(Name.RESTORE);
-        return check == null ? staged.build(new Workspace(scratch)) : host.beside(scratch, staged::build);
+        return check == null ? staged.build(new Workspace(scratch)) : host.stageWhileRunning(scratch, staged::build);
     }
 
     @Override
@@ -234,7 +234,7 @@ public final class StoreBackups implements Backups {
             ClusterGoal.@Nullable Restore setting,
             String backend,
             WalIdentity identity,
-            ClusterMember founder,
+            ClusterMember initialMember,
             Reset reset)
             throws IOException {
         StagedBackend staged = backend(setting, backend);
@@ -243,7 +243,7 @@ public final class StoreBackups implements Backups {
                 "restoring from the backup store; later writes are lost: revision={} time={} timeline={} files={}",
                 plan.revision(),
                 plan.end().time(),
-                plan.history().timeline(),
+                plan.lineage().timeline(),
                 plan.chain().size());
         if (!staged.exists()) {
             var unused = staged.build(new Workspace(dir.path(Name.RESTORE)));
@@ -252,7 +252,7 @@ public final class StoreBackups implements Backups {
             new RestoreRecord(staged.revision(), setting == null ? "" : setting.id()).writeTo(store());
             reset.run();
         });
-        LogBootstrap.create(environment.wal(dir), dir.wal(), identity, List.of(founder), List.of());
+        LogBootstrap.create(environment.wal(dir), dir.wal(), identity, List.of(initialMember), List.of());
         dir.markers().set(Markers.Flag.NEW_HISTORY, true);
         LOG.info("restored: the cluster starts at revision {}, with all history compacted", staged.revision());
     }
@@ -279,7 +279,7 @@ public final class StoreBackups implements Backups {
             }
         }
         Catalog catalog = outline.expandAround(store(), target);
-        List<BackupHistory> candidates = setting == null || setting.timeline().isEmpty()
+        List<StoredLineage> candidates = setting == null || setting.timeline().isEmpty()
                 ? catalog.heads()
                 : List.of(catalog.find(setting.timeline()));
         try {

@@ -27,7 +27,7 @@ final class SupersededCheck {
     private final StoreRequest<List<RestoreRecord>> request;
 
     private long waitMillis = FIRST_WAIT_MILLIS;
-    private List<RestoreRecord> judged = List.of();
+    private List<RestoreRecord> checkedRestores = List.of();
     private @Nullable Waiting verdict;
 
     SupersededCheck(BackupStore store, SavedMember member, long revision, Executor background) {
@@ -44,9 +44,9 @@ final class SupersededCheck {
             List<RestoreRecord> ahead = records().stream()
                     .filter(record -> record.revision() > revision)
                     .toList();
-            if (!ahead.equals(judged)) {
+            if (!ahead.equals(checkedRestores)) {
                 verdict = ahead.isEmpty() ? null : verdict(ahead);
-                judged = ahead;
+                checkedRestores = ahead;
             }
             return verdict;
         } catch (InterruptedException e) {

@@ -87,11 +87,11 @@ public enum Action {
         return "restore: {id: NEW-ID, timeline: '" + timeline + "'}";
     }
 
-    public static String addition(String name, List<String> peerUrls) {
+    public static String memberAddArguments(String name, List<String> peerUrls) {
         return name + " --learner --peer-urls=" + String.join(",", peerUrls);
     }
 
-    public static String listOf(List<ManagedStatus> members) {
+    public static String initialClusterOf(List<ManagedStatus> members) {
         return members.stream()
                 .flatMap(member -> Survey.ownUrls(member).stream().map(url -> member.getName() + "=" + url))
                 .distinct()

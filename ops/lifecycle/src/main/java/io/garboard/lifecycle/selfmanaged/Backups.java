@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 public interface Backups {
 
     /** How many current lineages the backup store has. */
-    enum Histories {
+    enum Lineages {
         NONE,
         ONE,
         /** One lineage, which some cluster is still writing. */
@@ -29,16 +29,16 @@ public interface Backups {
      * @param impossible why the restore setting cannot be carried out; empty if it can, or there is no setting
      * @param revision the highest revision of any current lineage; 0 if there is none
      */
-    record Listing(Histories histories, String detail, Set<String> restoreIds, String impossible, long revision) {
+    record Listing(Lineages lineages, String detail, Set<String> restoreIds, String impossible, long revision) {
 
-        public Listing(Histories histories, String detail, Set<String> restoreIds, String impossible) {
-            this(histories, detail, restoreIds, impossible, 0);
+        public Listing(Lineages lineages, String detail, Set<String> restoreIds, String impossible) {
+            this(lineages, detail, restoreIds, impossible, 0);
         }
 
-        public static final Listing EMPTY = new Listing(Histories.NONE, "", Set.of(), "");
+        public static final Listing EMPTY = new Listing(Lineages.NONE, "", Set.of(), "");
 
         public static Listing unknown(String error) {
-            return new Listing(Histories.UNKNOWN, error, Set.of(), "");
+            return new Listing(Lineages.UNKNOWN, error, Set.of(), "");
         }
     }
 
@@ -54,7 +54,7 @@ public interface Backups {
      * Returns the newest backed-up revision in the running member's lineage, within seconds. While the store's response
      * is pending, the result has neither {@code listed} nor {@code error} set.
      */
-    StoredBackups furthest(long ownRevision);
+    StoredBackups newestInOwnLineage(long ownRevision);
 
     /**
      * Builds the restored backend next to the member's data, and checks that its keyring can be unwrapped. Leaves a
@@ -87,7 +87,7 @@ public interface Backups {
             ClusterGoal.@Nullable Restore setting,
             String backend,
             WalIdentity identity,
-            ClusterMember founder,
+            ClusterMember initialMember,
             Reset reset)
             throws IOException;
 

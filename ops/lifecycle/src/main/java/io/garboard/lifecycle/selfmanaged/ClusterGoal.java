@@ -13,13 +13,13 @@ import org.jspecify.annotations.Nullable;
  * The desired state of the cluster, according to one self-managed member's configuration.
  *
  * @param members the configured members, sorted by name, each with sorted peer URLs
- * @param mayFound whether an empty cluster may be bootstrapped; false with {@code --initial-cluster-state=existing}
+ * @param mayBootstrap whether an empty cluster may be bootstrapped; false with {@code --initial-cluster-state=existing}
  * @param authenticated whether peer TLS authenticates the process at a peer URL
  * @param external null unless another tool adds and removes the members
  */
 public record ClusterGoal(
         List<ManagedMember> members,
-        boolean mayFound,
+        boolean mayBootstrap,
         boolean authenticated,
         @Nullable Restore restore,
         @Nullable ContinueFrom continueFrom,
@@ -121,11 +121,11 @@ public record ClusterGoal(
 
     public ClusterGoal(
             List<ManagedMember> members,
-            boolean mayFound,
+            boolean mayBootstrap,
             boolean authenticated,
             @Nullable Restore restore,
             @Nullable ContinueFrom continueFrom) {
-        this(members, mayFound, authenticated, restore, continueFrom, null);
+        this(members, mayBootstrap, authenticated, restore, continueFrom, null);
     }
 
     public static ManagedMember member(String name, List<String> peerUrls) {
@@ -136,7 +136,7 @@ public record ClusterGoal(
     }
 
     public ClusterGoal withMembers(List<ManagedMember> others) {
-        return new ClusterGoal(others, mayFound, authenticated, restore, continueFrom, external);
+        return new ClusterGoal(others, mayBootstrap, authenticated, restore, continueFrom, external);
     }
 
     /** Whether {@link #members} is the full list. With external membership it may hold only this member. */
@@ -145,9 +145,9 @@ public record ClusterGoal(
     }
 
     /** Returns a copy of this goal with {@code all} as its full member list, as if the cluster file named them. */
-    ClusterGoal listing(List<ManagedMember> all) {
+    ClusterGoal withFullList(List<ManagedMember> all) {
         External listed = external == null ? null : new External(true, external.peers());
-        return new ClusterGoal(all, mayFound, authenticated, restore, continueFrom, listed);
+        return new ClusterGoal(all, mayBootstrap, authenticated, restore, continueFrom, listed);
     }
 
     /** Returns the configured peer URLs by member name. */
@@ -161,7 +161,7 @@ public record ClusterGoal(
     }
 
     /** Returns the first listed member. Only that member bootstraps or restores, so that two never do. */
-    public ManagedMember founder() {
+    public ManagedMember firstMember() {
         return members.get(0);
     }
 

@@ -45,7 +45,7 @@ public final class KnownMembers {
     }
 
     /** Records the applied membership. With {@code keepsOthers}, members that have left stay in the record. */
-    void follow(List<ClusterMember> applied, boolean keepsOthers) throws IOException {
+    void update(List<ClusterMember> applied, boolean keepsOthers) throws IOException {
         Map<String, ManagedMember> byName = new TreeMap<>();
         if (keepsOthers) {
             members.forEach(member -> byName.put(member.getName(), member));
@@ -107,7 +107,7 @@ public final class KnownMembers {
         if (goal.listsAll() || !decides || members.stream().noneMatch(this::isSelf)) {
             return goal;
         }
-        return goal.listing(members.stream()
+        return goal.withFullList(members.stream()
                 .map(member -> isSelf(member) ? goal.members().get(0) : member)
                 .toList());
     }

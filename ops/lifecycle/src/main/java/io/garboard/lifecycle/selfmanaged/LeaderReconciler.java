@@ -29,10 +29,10 @@ final class LeaderReconciler {
     private static final long LEARNER_GONE_NANOS = TimeUnit.MINUTES.toNanos(5);
 
     /** How long after a change in the cluster the leader polls its peers on every tick. */
-    private static final long BUSY_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private static final long FAST_POLLING_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    private static final long UNSETTLED_NANOS = TimeUnit.SECONDS.toNanos(2);
-    private static final long SETTLED_NANOS = TimeUnit.MINUTES.toNanos(1);
+    private static final long UNSETTLED_POLL_NANOS = TimeUnit.SECONDS.toNanos(2);
+    private static final long SETTLED_POLL_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     /** The leader's local view of the cluster. A peer's restart shows as a change of {@code connectedSince}. */
     private record View(long term, ClusterGoal goal, List<ClusterMember> members, List<Long> connectedSince) {}
@@ -110,7 +110,8 @@ final class LeaderReconciler {
                 && (goal.external() != null || goal.members().size() == members.size())
                 && disconnectedNanos.isEmpty()
                 && obstacle.isEmpty();
-        if (now - changedNanos >= BUSY_NANOS && now - surveyedNanos < (settled ? SETTLED_NANOS : UNSETTLED_NANOS)) {
+        if (now - changedNanos >= FAST_POLLING_NANOS
+                && now - surveyedNanos < (settled ? SETTLED_POLL_NANOS : UNSETTLED_POLL_NANOS)) {
             return null;
         }
         surveyedNanos = now;
@@ -130,7 +131,7 @@ final class LeaderReconciler {
             return;
         }
         long now = nanoClock.getAsLong();
-        removedCandidates = peers.answers().values().stream()
+        removedCandidates = peers.responses().values().stream()
                 .map(ManagedStatus::getCandidateId)
                 .filter(member::isRemoved)
                 .toList();

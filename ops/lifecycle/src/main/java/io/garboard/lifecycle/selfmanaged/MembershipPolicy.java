@@ -73,10 +73,10 @@ record MembershipPolicy(
 
     List<List<String>> wanted() {
         if (!external) {
-            return named();
+            return listedByVoters();
         }
         return Stream.of(
-                        named().stream(),
+                        listedByVoters().stream(),
                         joinRequests.stream(),
                         members.stream().map(MembershipPolicy::urls))
                 .flatMap(urls -> urls)
@@ -85,7 +85,7 @@ record MembershipPolicy(
     }
 
     /** Returns the peer URLs of the members that any running voter has in its configured member list. */
-    private List<List<String>> named() {
+    private List<List<String>> listedByVoters() {
         return running()
                 .filter(status -> voters().stream().anyMatch(voter -> voter.id() == status.getMemberId()))
                 .flatMap(status -> status.getWantedList().stream())
@@ -103,18 +103,18 @@ record MembershipPolicy(
         for (ClusterMember member : members) {
             ManagedStatus status = statusOf(member);
             List<String> urls = status == null ? List.of() : Survey.ownUrls(status);
-            if (status == null || urls.isEmpty() || at(urls) != null) {
+            if (status == null || urls.isEmpty() || memberAt(urls) != null) {
                 continue;
             }
-            ManagedStatus answer = peers.answers().get(urls);
-            boolean answers = answer != null
-                    && answer.getClusterId() == own.getClusterId()
-                    && answer.getMemberId() == member.id();
-            if (members.size() == 1 || (answers && (authenticated || member.id() == own.getMemberId()))) {
+            ManagedStatus response = peers.responses().get(urls);
+            boolean responds = response != null
+                    && response.getClusterId() == own.getClusterId()
+                    && response.getMemberId() == member.id();
+            if (members.size() == 1 || (responds && (authenticated || member.id() == own.getMemberId()))) {
                 return change(Kind.UPDATE, member.id(), urls, "its peer URLs have changed");
-            } else if (!answers) {
+            } else if (!responds) {
                 blocked = new Idle("the new peer URLs " + urls + " are not used: "
-                        + peers.silence(ClusterGoal.member(status.getName(), urls)));
+                        + peers.noResponseReason(ClusterGoal.member(status.getName(), urls)));
             }
         }
         return blocked;
@@ -169,9 +169,9 @@ record MembershipPolicy(
         Step blocked = null;
         for (ManagedStatus candidate : candidates()) {
             List<String> urls = Survey.ownUrls(candidate);
-            if (at(urls) == null && backingOff.contains(urls)) {
+            if (memberAt(urls) == null && backingOff.contains(urls)) {
                 blocked = backOff(candidate);
-            } else if (at(urls) == null && learners().isEmpty()) {
+            } else if (memberAt(urls) == null && learners().isEmpty()) {
                 return change(
                         Kind.ADD_LEARNER,
                         candidate.getCandidateId(),
@@ -218,7 +218,7 @@ record MembershipPolicy(
             }
             List<ClusterMember> staying = new ArrayList<>();
             for (ManagedMember wanted : status.getWantedList()) {
-                ClusterMember member = at(wanted.getPeerUrlsList());
+                ClusterMember member = memberAt(wanted.getPeerUrlsList());
                 if (member != null && !member.learner() && isWorking(member)) {
                     staying.add(member);
                 }
@@ -240,7 +240,7 @@ record MembershipPolicy(
     }
 
     private Stream<ManagedStatus> running() {
-        return Stream.concat(Stream.of(own), peers.answers().values().stream())
+        return Stream.concat(Stream.of(own), peers.responses().values().stream())
                 .filter(status -> status.getState() == State.RUNNING
                         && status.getClusterId() == own.getClusterId()
                         && members.stream().anyMatch(member -> member.id() == status.getMemberId()));
@@ -255,7 +255,7 @@ record MembershipPolicy(
 
     /** Returns the status of a process at the member's peer URLs that waits to join under another id, or null. */
     private @Nullable ManagedStatus replacement(ClusterMember member) {
-        ManagedStatus status = peers.answers().get(urls(member));
+        ManagedStatus status = peers.responses().get(urls(member));
         boolean replaced = status != null
                 && status.getCandidateId() != 0
                 && status.getCandidateId() != member.id()
@@ -272,7 +272,7 @@ record MembershipPolicy(
     private List<ManagedStatus> candidates() {
         List<ManagedStatus> candidates = new ArrayList<>();
         for (List<String> urls : wanted()) {
-            ManagedStatus status = peers.answers().get(urls);
+            ManagedStatus status = peers.responses().get(urls);
             if (status != null
                     && status.getCandidateId() != 0
                     && Survey.ownUrls(status).equals(urls)
@@ -287,7 +287,7 @@ record MembershipPolicy(
         return member.isStarted() && connected.contains(member.id());
     }
 
-    private @Nullable ClusterMember at(List<String> urls) {
+    private @Nullable ClusterMember memberAt(List<String> urls) {
         return members.stream()
                 .filter(member -> urls(member).equals(urls))
                 .findFirst()

@@ -43,7 +43,7 @@ public final class Reconciler {
     private final String name;
     private final Supplier<ClusterGoal> goals;
     private final DataDir dir;
-    private final RivalHistories histories;
+    private final RivalClusterDetector rivalDetector;
     private final SettingsWatch settings;
     private final KnownMembers known;
     private final MembershipControl member;
@@ -59,7 +59,7 @@ public final class Reconciler {
     private volatile boolean forming;
     private volatile StoredBackups ownBackups = StoredBackups.getDefaultInstance();
     /** When a leader was last seen or looked for. */
-    private long soughtNanos;
+    private long leaderCheckedNanos;
 
     private long leaderSeenNanos;
 
@@ -92,10 +92,10 @@ public final class Reconciler {
         this.forming = dir.has(Name.FORMING);
         this.known = new KnownMembers(name, dir);
         this.goal = known.complete(goals.get(), settings.decisions(), forming);
-        this.histories = new RivalHistories(member, dir, backups, nanoClock, forming);
-        this.soughtNanos = nanoClock.getAsLong();
-        this.leaderSeenNanos = soughtNanos;
-        log.set(ledWait());
+        this.rivalDetector = new RivalClusterDetector(member, dir, backups, nanoClock, forming);
+        this.leaderCheckedNanos = nanoClock.getAsLong();
+        this.leaderSeenNanos = leaderCheckedNanos;
+        log.set(waitingWithLeader());
     }
 
     /**
@@ -142,7 +142,7 @@ public final class Reconciler {
      * restore has replaced is not served. Thread-safe.
      */
     public boolean mayServe() {
-        return !forming && histories.isCurrent();
+        return !forming && rivalDetector.isCurrent();
     }
 
     /**
@@ -150,7 +150,7 @@ public final class Reconciler {
      * look current. Thread-safe.
      */
     public boolean mayBackUp() {
-        return histories.isConfirmed();
+        return rivalDetector.isConfirmed();
     }
 
     /** Returns why a restore or continue-from setting has no effect, or null if none is blocked. Thread-safe. */
@@ -178,9 +178,9 @@ public final class Reconciler {
         ClusterGoal configured = goals.get();
         recordMembers(configured);
         goal = known.complete(configured, settings.decisions(), forming);
-        member.alsoDial(configured.addresses());
+        member.setFallbackUrls(configured.addresses());
         // The first tick skips the restore setting, because reading the backups must not delay the start.
-        boolean isFirst = histories.checkStore(restart);
+        boolean isFirst = rivalDetector.checkStore(restart);
         checkFormed(member.status());
         spent.update(
                 configured,
@@ -205,7 +205,7 @@ public final class Reconciler {
             return;
         }
         try {
-            known.follow(namedMembers(), wasForced(configured));
+            known.update(namedMembers(), wasForced(configured));
         } catch (IOException e) {
             // Not fatal: a full disk must not keep the member from serving, and a restore also checks the live members.
             LOG.debug("cannot record the members", e);
@@ -255,22 +255,22 @@ public final class Reconciler {
         NodeStatus node = member.status();
         long now = nanoClock.getAsLong();
         // A learner has no election timeout, so its leader id may be stale.
-        boolean led = node.leaderId() != 0 && !node.isLearner();
-        if (led) {
+        boolean hasLeader = node.leaderId() != 0 && !node.isLearner();
+        if (hasLeader) {
             ownBackups = StoredBackups.getDefaultInstance();
-            soughtNanos = now;
+            leaderCheckedNanos = now;
             leaderSeenNanos = now;
-            log.set(ledWait());
+            log.set(waitingWithLeader());
         }
         if (node.isLeader()) {
             dismissContinueFrom();
         }
-        seekingLeader = pendingContinueFrom() != null || now - soughtNanos >= LEADERLESS_NANOS;
+        seekingLeader = pendingContinueFrom() != null || now - leaderCheckedNanos >= LEADERLESS_NANOS;
         if (!seekingLeader) {
             return leader.targets(
                     goal, !goal.listsAll() && wasForced(goal) ? known.others() : List.of(), expectsLeavers);
         }
-        soughtNanos = now;
+        leaderCheckedNanos = now;
         return otherUrls().distinct().toList();
     }
 
@@ -286,12 +286,12 @@ public final class Reconciler {
         if (!seekingLeader) {
             leader.step(status(), goal, peers);
         } else if (member.status().isLeader() || !peers.where(this::isOwnLeader).isEmpty()) {
-            log.set(ledWait());
+            log.set(waitingWithLeader());
             leaderSeenNanos = nanoClock.getAsLong();
             dismissContinueFrom();
         } else if (continueFrom != null) {
             awaitElection(continueFrom, peers.reachesMajority(member.clusterId(), goal.majority()));
-        } else if (peers.where(this::hasContinuedWithout).stream().anyMatch(histories::hasReplacedQuorum)) {
+        } else if (peers.where(this::hasContinuedWithout).stream().anyMatch(rivalDetector::hasReplacedQuorum)) {
             dir.markers().set(Flag.OBSOLETE, true);
             restart.accept("the cluster has continued without this member, which will ask to rejoin");
         } else {
@@ -323,12 +323,12 @@ public final class Reconciler {
     }
 
     private boolean hasContinuedWithout(ManagedStatus peer) {
-        return histories.hasContinuedWithout(peer, settings.decisions());
+        return rivalDetector.hasContinuedWithout(peer, settings.decisions());
     }
 
     /** Whether the members that a forced new cluster left behind still have a quorum of their own. */
     private boolean isOverruled(Survey peers) throws IOException {
-        ManagedStatus rival = histories.findRival(peers);
+        ManagedStatus rival = rivalDetector.findRival(peers);
         ClusterGoal.ContinueFrom setting = goal.continueFrom();
         // The other members dismissed the setting because they had a leader, so the quorum was never lost.
         if (rival != null && setting != null && setting.decision().isRecordedBy(rival)) {
@@ -340,8 +340,8 @@ public final class Reconciler {
     }
 
     /** Returns what this member is still waiting for although it has a leader, or null. */
-    private @Nullable Waiting ledWait() {
-        Waiting other = histories.waiting();
+    private @Nullable Waiting waitingWithLeader() {
+        Waiting other = rivalDetector.waiting();
         return other == null && forming ? formingWait() : other;
     }
 
@@ -388,7 +388,7 @@ public final class Reconciler {
         if (heldUp != null && goal.hasPendingRestore(settings.decisions())) {
             return new Waiting(Reason.NO_QUORUM, "this member finds no quorum, and " + heldUp.cause(), heldUp.advice());
         }
-        ownBackups = backups.furthest(member.revision());
+        ownBackups = backups.newestInOwnLineage(member.revision());
         List<String> findings = new ArrayList<>();
         ClusterGoal all = goal.listsAll() ? goal : goal.withMembers(KnownMembers.of(name, namedMembers()));
         for (ManagedMember other : all.except(name)) {
@@ -399,7 +399,7 @@ public final class Reconciler {
                     .findFirst()
                     .orElse(null);
             if (peer == null) {
-                findings.add(peers.silence(other));
+                findings.add(peers.noResponseReason(other));
             } else if (peer.getState() != ManagedStatus.State.RUNNING) {
                 findings.add(other.getName() + (Survey.hasUsableData(peer) ? " is stopped" : " has no usable data"));
             }

@@ -33,7 +33,7 @@ public final class RestorePreparation {
     private final LongSupplier nanoClock;
 
     private ClusterGoal.@Nullable Restore setting;
-    private boolean founds;
+    private boolean isStagingMember;
     private @Nullable StagedRestore staged;
     /** The staged restore that the first member last announced. Cached, since a restart ends the announcement. */
     private StagedRestore offered = StagedRestore.getDefaultInstance();
@@ -72,9 +72,9 @@ public final class RestorePreparation {
     }
 
     /** Switches to the current restore setting (null for none), and discards the preparation for any other. */
-    public void follow(ClusterGoal.@Nullable Restore present, ClusterGoal goal) throws IOException {
-        boolean isFounder = goal.founder().getName().equals(name);
-        if (Objects.equals(present, setting) && isFounder == founds) {
+    public void updateSetting(ClusterGoal.@Nullable Restore present, ClusterGoal goal) throws IOException {
+        boolean isFirstMember = goal.firstMember().getName().equals(name);
+        if (Objects.equals(present, setting) && isFirstMember == isStagingMember) {
             return;
         }
         if (present != null
@@ -85,7 +85,7 @@ public final class RestorePreparation {
         }
         setting = present;
         offered = StagedRestore.getDefaultInstance();
-        founds = isFounder;
+        isStagingMember = isFirstMember;
         failure = null;
     }
 
@@ -108,19 +108,20 @@ public final class RestorePreparation {
             return failure;
         }
         try {
-            if (staged == null && founds) {
+            if (staged == null && isStagingMember) {
                 staged = backups.stage(restore, backend);
-            } else if (!founds) {
-                ManagedStatus founder = peers.of(goal.founder());
-                if (founder != null && isPreparedFor(restore, founder)) {
-                    offered = founder.hasStagedRestore() ? founder.getStagedRestore() : offered;
-                } else if (staged == null && founder == null) {
+            } else if (!isStagingMember) {
+                ManagedStatus firstStatus = peers.of(goal.firstMember());
+                if (firstStatus != null && isPreparedFor(restore, firstStatus)) {
+                    offered = firstStatus.hasStagedRestore() ? firstStatus.getStagedRestore() : offered;
+                } else if (staged == null && firstStatus == null) {
                     return waits(
                                     restore,
-                                    "the first member of the list stages it, but " + peers.silence(goal.founder()))
+                                    "the first member of the list stages it, but "
+                                            + peers.noResponseReason(goal.firstMember()))
                             .then(Action.LIST_THE_REST);
                 } else if (staged == null) {
-                    return waits(restore, goal.founder().getName() + " has not staged it with these values yet")
+                    return waits(restore, goal.firstMember().getName() + " has not staged it with these values yet")
                             .then(Action.SAME_SETTING);
                 }
                 if (!offered.equals(staged)) {
@@ -148,7 +149,7 @@ public final class RestorePreparation {
     }
 
     private void checkSpace(long sizeBytes, ClusterGoal goal) throws IOException {
-        long transferBytes = !founds
+        long transferBytes = !isStagingMember
                 ? SnapshotSpace.toReceive(sizeBytes)
                 : goal.members().size() > 1 ? SnapshotSpace.toSend(sizeBytes) : 0;
         require(dir.path(Name.MEMBER), WAL_BYTES + transferBytes);

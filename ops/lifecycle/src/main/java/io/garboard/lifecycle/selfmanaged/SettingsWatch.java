@@ -101,13 +101,13 @@ public final class SettingsWatch {
                 report(waits(restore, "this member has not caught up with the membership yet"));
                 return false;
             }
-            preparation.follow(restore, goal);
+            preparation.updateSetting(restore, goal);
             if (!possible && isDue) {
                 validate(restore);
             }
         }
         if (restore == null || !restore.isPending(decisions)) {
-            preparation.follow(null, goal);
+            preparation.updateSetting(null, goal);
             if (restore != null && !restore.decision().isIn(decisions) && !rejectionRecorded && isDue) {
                 recordRejection(restore);
             }
@@ -155,7 +155,7 @@ public final class SettingsWatch {
     private void validate(ClusterGoal.Restore restore) throws IOException {
         Backups.Listing listing = backups.list(restore);
         retryNanos = nanoClock.getAsLong() + RETRY_NANOS;
-        if (listing.histories() == Backups.Histories.UNKNOWN) {
+        if (listing.lineages() == Backups.Lineages.UNKNOWN) {
             report(waits(restore, "the backup store cannot be read: " + listing.detail())
                     .then(Action.FIX_STORE));
         } else if (listing.restoreIds().contains(restore.id())) {
@@ -185,7 +185,7 @@ public final class SettingsWatch {
         } else if (!peers.where(peer -> restore.rejection().isRecordedBy(peer)).isEmpty()) {
             record(restore.rejection());
             return false;
-        } else if (!own.getLeader() && isAwaited(restore, goal, peers)) {
+        } else if (!own.getLeader() && hasQuorumStopped(restore, goal, peers)) {
             return beginSwitch();
         } else if (!preparation.isPrepared()) {
             return false;
@@ -196,8 +196,8 @@ public final class SettingsWatch {
             return false;
         }
         // The first listed member stops before the others, since until then it can lose its staged backend.
-        ManagedStatus founder = peers.of(goal.founder());
-        return (founder == null || founder.getState() != ManagedStatus.State.RUNNING) && beginSwitch();
+        ManagedStatus firstStatus = peers.of(goal.firstMember());
+        return (firstStatus == null || firstStatus.getState() != ManagedStatus.State.RUNNING) && beginSwitch();
     }
 
     private static @Nullable Waiting obstacleToStopping(
@@ -205,7 +205,9 @@ public final class SettingsWatch {
         for (ManagedMember other : goal.except(own.getName())) {
             ManagedStatus peer = peers.of(other);
             if (peer == null) {
-                return waits(restore, "it begins when every member has accepted it, but " + peers.silence(other))
+                return waits(
+                                restore,
+                                "it begins when every member has accepted it, but " + peers.noResponseReason(other))
                         .then(Action.LIST_THE_REST);
             } else if (!RestorePreparation.isPreparedFor(restore, peer)) {
                 return waits(
@@ -222,7 +224,7 @@ public final class SettingsWatch {
         }
         List<String> omitted = own.getMembersList().stream()
                 .filter(other -> other.getId() != own.getMemberId() && !other.getLearner() && !names(goal, other))
-                .filter(other -> wouldGoOn(
+                .filter(other -> wouldKeepServing(
                         restore, goal, statusOf(other, own, peers), peers.tlsFailed() || connected.test(other.getId())))
                 .map(other -> other.getName().isEmpty() ? Long.toHexString(other.getId()) : other.getName())
                 .sorted()
@@ -254,14 +256,14 @@ public final class SettingsWatch {
      * Whether a member that the list omits would keep serving after the restore. A leaving member stops if it is
      * prepared and its list has the same first member. With external membership, no member leaves by itself.
      */
-    private static boolean wouldGoOn(
+    private static boolean wouldKeepServing(
             ClusterGoal.Restore restore, ClusterGoal goal, @Nullable ManagedStatus peer, boolean runs) {
         if (peer == null) {
             return runs;
         }
         return goal.external() != null
                 || !RestorePreparation.isPreparedFor(restore, peer)
-                || peer.getWantedList().indexOf(goal.founder()) != 0;
+                || peer.getWantedList().indexOf(goal.firstMember()) != 0;
     }
 
     private boolean beginSwitch() throws IOException {
@@ -274,7 +276,7 @@ public final class SettingsWatch {
      * Whether the first listed member and so many others have stopped for the restore that no quorum is left. This
      * member's own checks can then no longer prevent an outage.
      */
-    private static boolean isAwaited(ClusterGoal.Restore restore, ClusterGoal goal, Survey peers) {
+    private static boolean hasQuorumStopped(ClusterGoal.Restore restore, ClusterGoal goal, Survey peers) {
         List<ManagedMember> stopped = goal.members().stream()
                 .filter(member -> {
                     ManagedStatus peer = peers.of(member);
@@ -283,7 +285,7 @@ public final class SettingsWatch {
                             && RestorePreparation.isPreparedFor(restore, peer);
                 })
                 .toList();
-        return stopped.contains(goal.founder()) && goal.members().size() - stopped.size() < goal.majority();
+        return stopped.contains(goal.firstMember()) && goal.members().size() - stopped.size() < goal.majority();
     }
 
     private void report(@Nullable Waiting found) {

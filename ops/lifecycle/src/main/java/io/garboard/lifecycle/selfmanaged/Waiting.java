@@ -91,7 +91,7 @@ public record Waiting(Reason reason, String cause, List<Advice> advice) {
      * @param own this member's status, whose state must be RUNNING unless one of {@code peers} has usable data
      */
     public static Waiting noQuorum(String finding, ManagedStatus own, ClusterGoal goal, Survey peers) {
-        List<ManagedStatus> seen = new ArrayList<>(peers.answers().values());
+        List<ManagedStatus> seen = new ArrayList<>(peers.responses().values());
         seen.add(own);
         List<ManagedStatus> survivors = new ArrayList<>(peers.where(Survey::hasUsableData));
         if (own.getState() == State.RUNNING) {
@@ -118,21 +118,21 @@ public record Waiting(Reason reason, String cause, List<Advice> advice) {
                         .noneMatch(member -> member.getName().equals(newest.getName())))) {
             waiting = waiting.then(Action.SAME_LIST);
         }
-        waiting = seesAll ? waiting.then(Action.BRING_BACK) : waiting.unseen(peers);
+        waiting = seesAll ? waiting.then(Action.BRING_BACK) : waiting.withUnreachableAdvice(peers);
         // Which recovery loses the fewest writes is unknown until the most up-to-date member has listed its backups.
-        boolean isEarly = newest.hasOwnBackups()
+        boolean awaitsListing = newest.hasOwnBackups()
                 && !backups.getListed()
                 && backups.getError().isEmpty();
         boolean restores = backups.getRevision() > newest.getRevision();
         // A member without data may not have polled everyone, so a list that it advises could omit a running member.
         boolean lacksList = restores && !seesAll && own.getState() != State.RUNNING;
-        if (isEarly || lacksList || !newest.getRestoreId().isEmpty() || (!seesAll && peers.tlsFailed())) {
+        if (awaitsListing || lacksList || !newest.getRestoreId().isEmpty() || (!seesAll && peers.tlsFailed())) {
             return waiting;
         }
         return restores
                 ? waiting.then(
                         Action.RESTORE_NEWER,
-                        (seesAll ? "" : "initial-cluster: " + Action.listOf(seen) + " and ")
+                        (seesAll ? "" : "initial-cluster: " + Action.initialClusterOf(seen) + " and ")
                                 + Action.restoreOf(backups.getTimeline())
                                 + (seesAll ? " on every member" : " on the members of that list"))
                 : waiting.then(Action.DECIDE, newest.getName());
@@ -143,11 +143,13 @@ public record Waiting(Reason reason, String cause, List<Advice> advice) {
      *
      * @param lastResort the action if the peers are gone for good; omitted if a TLS failure shows that one is running
      */
-    public Waiting unseen(Survey peers, Action lastResort, String subject) {
-        return peers.tlsFailed() ? unseen(peers) : unseen(peers).then(lastResort, subject);
+    public Waiting withUnreachableAdvice(Survey peers, Action lastResort, String subject) {
+        return peers.tlsFailed()
+                ? withUnreachableAdvice(peers)
+                : withUnreachableAdvice(peers).then(lastResort, subject);
     }
 
-    private Waiting unseen(Survey peers) {
+    private Waiting withUnreachableAdvice(Survey peers) {
         return then(Action.ASK_OTHERS).then(peers.tlsFailed() ? Action.FIX_PEER_TLS : Action.REACH_OTHERS);
     }
 

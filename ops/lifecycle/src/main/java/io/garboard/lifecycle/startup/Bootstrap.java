@@ -49,18 +49,18 @@ public final class Bootstrap {
         List<String> otherUrls() throws IOException;
 
         /** Returns the identity and settings with which this member bootstraps a new cluster. */
-        Result founding() throws IOException;
+        Result newCluster() throws IOException;
 
         ClusterMember selfIn(RemoteCluster cluster) throws IOException;
     }
 
-    private final ClusterSettings rules;
+    private final ClusterSettings baseSettings;
     private final InitialFlags flags;
     private final Markers.Wal wal;
     private final PeerDirectory directory;
 
-    private Bootstrap(ClusterSettings rules, InitialFlags flags, Markers.Wal wal, PeerDirectory directory) {
-        this.rules = rules;
+    private Bootstrap(ClusterSettings baseSettings, InitialFlags flags, Markers.Wal wal, PeerDirectory directory) {
+        this.baseSettings = baseSettings;
         this.flags = flags;
         this.wal = wal;
         this.directory = directory;
@@ -70,22 +70,22 @@ public final class Bootstrap {
      * Determines the member's identity and cluster settings. Runs before each start.
      *
      * @param known the identity in the WAL; null if there is no WAL
-     * @param rules the cluster settings, without initial or remote members
+     * @param baseSettings the cluster settings, without initial or remote members
      * @throws Exclusion.ExcludedException if an earlier run has barred the member from its cluster
      */
     public static Result run(
             @Nullable WalIdentity known,
-            ClusterSettings rules,
+            ClusterSettings baseSettings,
             InitialFlags flags,
             Markers.Wal wal,
             PeerDirectory directory)
             throws IOException {
-        Bootstrap bootstrap = new Bootstrap(rules, flags, wal, directory);
+        Bootstrap bootstrap = new Bootstrap(baseSettings, flags, wal, directory);
 
         if (known != null) {
             return bootstrap.restart(known);
         }
-        return flags.joinsExisting() ? bootstrap.join() : bootstrap.found();
+        return flags.joinsExisting() ? bootstrap.join() : bootstrap.bootstrapCluster();
     }
 
     /**
@@ -110,7 +110,7 @@ public final class Bootstrap {
      *
      * @param advertised the advertised peer URLs; empty if the flag has its default, which is not a real address
      */
-    public static void followMove(
+    public static void handleAddressChange(
             MembershipControl member, List<String> advertised, Map<String, List<String>> initialCluster) {
         for (ClusterMember self : member.members()) {
             if (self.id() == member.status().memberId()
@@ -121,7 +121,7 @@ public final class Bootstrap {
                         self.peerUrls(),
                         Long.toHexString(self.id()),
                         String.join(",", advertised));
-                member.alsoDial(initialCluster);
+                member.setFallbackUrls(initialCluster);
             }
         }
     }
@@ -130,21 +130,21 @@ public final class Bootstrap {
 
         if (!flags.joinsExisting() && WriteAheadLog.isBlank(wal.disk(), wal.directory())) {
             // Repeats an interrupted bootstrap. Without the bootstrap entries, no member would ever campaign.
-            Result founding = flags.founding();
-            if (founding.identity().equals(identity)) {
-                return founding;
+            Result newCluster = flags.newCluster();
+            if (newCluster.identity().equals(identity)) {
+                return newCluster;
             }
         }
-        return new Result(identity, rules);
+        return new Result(identity, baseSettings);
     }
 
-    private Result found() throws IOException {
-        Result founding = flags.founding();
-        long memberId = founding.identity().memberId();
+    private Result bootstrapCluster() throws IOException {
+        Result newCluster = flags.newCluster();
+        long memberId = newCluster.identity().memberId();
         Exclusion.check(wal, memberId);
-        Set<String> ownUrls = founding.settings().founders().stream()
-                .filter(founder -> founder.id() == memberId)
-                .flatMap(founder -> founder.peerUrls().stream())
+        Set<String> ownUrls = newCluster.settings().initialMembers().stream()
+                .filter(initialMember -> initialMember.id() == memberId)
+                .flatMap(initialMember -> initialMember.peerUrls().stream())
                 .collect(Collectors.toSet());
         for (ClusterMember member : runningMembers()) {
             if (member.id() == memberId && !member.clientUrls().isEmpty()) {
@@ -157,10 +157,10 @@ public final class Bootstrap {
                         + " To bootstrap a new cluster instead, first stop every member of the old one.");
             }
         }
-        if (founding.settings().founders().size() == 1) {
+        if (newCluster.settings().initialMembers().size() == 1) {
             wal.setBootstrappedAlone(true);
         }
-        return founding;
+        return newCluster;
     }
 
     private List<ClusterMember> runningMembers() throws IOException {
@@ -192,7 +192,8 @@ public final class Bootstrap {
             throw lostData(self.id(), "has run before.");
         }
         return new Result(
-                new WalIdentity(cluster.clusterId(), self.id()), rules.forFirstStart(List.of(), cluster.members()));
+                new WalIdentity(cluster.clusterId(), self.id()),
+                baseSettings.forFirstStart(List.of(), cluster.members()));
     }
 
     private IOException lostData(long memberId, String finding) {

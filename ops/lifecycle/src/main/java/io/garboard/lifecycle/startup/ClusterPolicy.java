@@ -13,7 +13,7 @@ import io.garboard.lifecycle.selfmanaged.ClusterGoal;
 import io.garboard.lifecycle.selfmanaged.RestorePreparation;
 import io.garboard.lifecycle.selfmanaged.Waiting;
 import io.garboard.lifecycle.selfmanaged.Waiting.Reason;
-import io.garboard.lifecycle.startup.Step.Found;
+import io.garboard.lifecycle.startup.Step.BootstrapCluster;
 import io.garboard.lifecycle.startup.Step.Join;
 import io.garboard.lifecycle.startup.Step.NoteDecision;
 import io.garboard.lifecycle.startup.Step.Obsolete;
@@ -83,8 +83,8 @@ record ClusterPolicy(
         if (external != null) {
             return external;
         }
-        Waiting obstacle = leaders.isEmpty() ? obstacleToFounding() : joining(leaders.get(0));
-        return obstacle == null ? foundOrRestore() : Wait.toJoin(obstacle);
+        Waiting obstacle = leaders.isEmpty() ? obstacleToBootstrap() : joining(leaders.get(0));
+        return obstacle == null ? bootstrapOrRestore() : Wait.toJoin(obstacle);
     }
 
     private Waiting joining(ManagedStatus leader) {
@@ -105,71 +105,75 @@ record ClusterPolicy(
                         + (leader.getWaiting().isEmpty() ? "" : ": " + leader.getWaiting()));
     }
 
-    private @Nullable Waiting obstacleToFounding() {
+    private @Nullable Waiting obstacleToBootstrap() {
         List<ManagedStatus> survivors = peers().where(Survey::hasUsableData);
         if (!survivors.isEmpty()) {
             return Waiting.noQuorum(
-                    "of the members that respond, " + names(survivors) + " have data, and none is a self-managed leader",
+                    "of the members that respond, " + names(survivors)
+                            + " have data, and none is a self-managed leader",
                     own,
                     goal,
                     peers());
         }
         for (ManagedMember other : goal.except(own.getName())) {
             if (peers().of(other) == null) {
-                return new Waiting(Reason.NO_ANSWER, peers().silence(other) + ", and may have the cluster's data")
-                        .unseen(peers(), Action.DELIST, other.getName());
+                return new Waiting(
+                                Reason.NO_ANSWER, peers().noResponseReason(other) + ", and may have the cluster's data")
+                        .withUnreachableAdvice(peers(), Action.DELIST, other.getName());
             }
         }
-        List<ManagedStatus> damaged = peers().where(peer -> peer.getState() != State.EMPTY);
+        List<ManagedStatus> unusable = peers().where(peer -> peer.getState() != State.EMPTY);
         ClusterGoal.ContinueFrom setting = goal.continueFrom();
         if (setting != null
                 && setting.isDisposable()
                 && !setting.decision().isRecordedBy(own)
-                && damaged.stream().noneMatch(peer -> setting.decision().isRecordedBy(peer))) {
-            return obstacleToFounder();
+                && unusable.stream().noneMatch(peer -> setting.decision().isRecordedBy(peer))) {
+            return obstacleToCreatingCluster();
         }
-        if (own.getState() != State.EMPTY || !damaged.isEmpty()) {
+        if (own.getState() != State.EMPTY || !unusable.isEmpty()) {
             return new Waiting(
                             Reason.UNUSABLE_DATA,
-                            (damaged.isEmpty()
+                            (unusable.isEmpty()
                                             ? "this member's data is unusable (" + finding + ")"
-                                            : "the data of " + names(damaged) + " is unusable")
+                                            : "the data of " + names(unusable) + " is unusable")
                                     + ", and no cluster can replace it")
                     .then(Action.REPAIR_OR_RESTORE);
         }
-        return obstacleToFounder();
+        return obstacleToCreatingCluster();
     }
 
     /** Returns why this member may not bootstrap or restore, or null. Call once all other members have responded. */
-    private @Nullable Waiting obstacleToFounder() {
+    private @Nullable Waiting obstacleToCreatingCluster() {
         List<ManagedStatus> dissenters =
                 peers().where(peer -> !peer.getWantedList().equals(goal.members()));
         if (!dissenters.isEmpty()) {
             return new Waiting(Reason.CONFIGURATION, names(dissenters) + " have another --initial-cluster")
                     .then(Action.SAME_LIST);
         }
-        ManagedStatus founder = peers().of(goal.founder());
-        if (!goal.founder().getName().equals(own.getName())) {
+        ManagedStatus firstStatus = peers().of(goal.firstMember());
+        if (!goal.firstMember().getName().equals(own.getName())) {
             return new Waiting(
                     Reason.FORMING,
-                    goal.founder().getName() + " bootstraps or restores the cluster, and has not done so yet"
-                            + (founder == null || founder.getWaiting().isEmpty() ? "" : ": " + founder.getWaiting()));
+                    goal.firstMember().getName() + " bootstraps or restores the cluster, and has not done so yet"
+                            + (firstStatus == null || firstStatus.getWaiting().isEmpty()
+                                    ? ""
+                                    : ": " + firstStatus.getWaiting()));
         }
         return outside.quiet()
                 ? null
                 : new Waiting(Reason.FORMING, "listening for running members").then(Action.LIST_OR_STOP_CALLER);
     }
 
-    private Step foundOrRestore() {
+    private Step bootstrapOrRestore() {
         Backups.Listing listing = outside.backups().get();
-        Waiting elsewhere = listing.histories() == Backups.Histories.UNKNOWN ? null : backupsElsewhere(listing);
+        Waiting elsewhere = listing.lineages() == Backups.Lineages.UNKNOWN ? null : backupsElsewhere(listing);
         if (elsewhere != null) {
             return Wait.toJoin(elsewhere);
         }
-        return switch (listing.histories()) {
+        return switch (listing.lineages()) {
             case NONE ->
-                goal.mayFound()
-                        ? new Found()
+                goal.mayBootstrap()
+                        ? new BootstrapCluster()
                         : Wait.toJoin(new Waiting(Reason.CONFIGURATION, "there is no data and no backup")
                                 .then(Action.ALLOW_BOOTSTRAP));
             case ONE -> new Restore(null);
@@ -232,7 +236,7 @@ record ClusterPolicy(
                     && mayRun
                     && goal.pending(own.getDecisionsList()).equals(List.of(setting.decision()))
                     && !outside.prepared();
-            if (listing.histories() == Backups.Histories.UNKNOWN) {
+            if (listing.lineages() == Backups.Lineages.UNKNOWN) {
                 return mayServe ? new Start() : Wait.hold(unreadable(listing));
             }
             if (!listing.restoreIds().contains(setting.id())) {
@@ -311,11 +315,13 @@ record ClusterPolicy(
                 return new Waiting(
                                 Reason.RESTORE,
                                 "restore " + setting.id() + " begins when every member has stopped for it, but "
-                                        + (peer == null ? peers().silence(other) : other.getName() + " has not"))
+                                        + (peer == null
+                                                ? peers().noResponseReason(other)
+                                                : other.getName() + " has not"))
                         .then(Action.SAME_SETTING);
             }
         }
-        return obstacleToFounder();
+        return obstacleToCreatingCluster();
     }
 
     /** Decides the step for a pending {@code continue-from} setting. This member's data predates the setting. */
@@ -381,14 +387,14 @@ record ClusterPolicy(
      * data, so that two members never both choose themselves.
      */
     private String source(ClusterGoal.ContinueFrom setting) {
-        List<String> lost =
+        List<String> membersWithoutData =
                 names(peers().where(peer -> peer.getState() == State.EMPTY || peer.getState() == State.UNUSABLE));
-        if (!setting.isDisposable() || !lost.contains(setting.member())) {
+        if (!setting.isDisposable() || !membersWithoutData.contains(setting.member())) {
             return setting.member();
         }
         return goal.members().stream()
                 .map(ManagedMember::getName)
-                .filter(name -> !lost.contains(name))
+                .filter(name -> !membersWithoutData.contains(name))
                 .findFirst()
                 .orElse(setting.member());
     }

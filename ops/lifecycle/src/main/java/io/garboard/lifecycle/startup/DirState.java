@@ -40,7 +40,7 @@ public record DirState(
         Content content,
         Swap.@Nullable Interrupted interrupted,
         boolean incomplete,
-        Engine engine,
+        BackendState backendState,
         String backend,
         boolean replaceable,
         boolean rebuilding,
@@ -70,7 +70,7 @@ public record DirState(
         OVERWRITTEN_IMPORT
     }
 
-    public enum Engine {
+    public enum BackendState {
         ABSENT,
         PRESENT,
         /** An earlier run has found corruption, or the file that names the backend is not text. */
@@ -79,13 +79,16 @@ public record DirState(
 
     /** Inspects the directory without modifying or locking it. */
     public static DirState inspect(DataDir dir) throws IOException {
-        boolean hasEngine = dir.isUsed(Name.STORAGE);
+        boolean hasBackend = dir.isUsed(Name.STORAGE);
         List<KeptCopy> copies = dir.copies();
-        DataDir marked = hasEngine
+        DataDir marked = hasBackend
                 ? dir
-                : copies.stream().filter(KeptCopy::hasEngine).map(KeptCopy::dir).reduce(dir, (older, newer) -> newer);
+                : copies.stream()
+                        .filter(KeptCopy::hasBackend)
+                        .map(KeptCopy::dir)
+                        .reduce(dir, (older, newer) -> newer);
         String backend = backend(marked);
-        boolean garbled = hasEngine && !backend.chars().allMatch(c -> c >= ' ' && c <= '~');
+        boolean garbled = hasBackend && !backend.chars().allMatch(c -> c >= ' ' && c <= '~');
         Content content = content(dir);
         WalIdentity identity = content == Content.GARBOARD ? identity(dir) : null;
         return new DirState(
@@ -93,7 +96,9 @@ public record DirState(
                 content,
                 new Swap(dir).interrupted(),
                 dir.has(Name.SETTING_ASIDE) || dir.has(Name.INCOMPLETE),
-                !hasEngine ? Engine.ABSENT : garbled || dir.has(Name.CORRUPT) ? Engine.CORRUPT : Engine.PRESENT,
+                !hasBackend
+                        ? BackendState.ABSENT
+                        : garbled || dir.has(Name.CORRUPT) ? BackendState.CORRUPT : BackendState.PRESENT,
                 garbled ? "" : backend,
                 dir.has(Name.REPLACEABLE),
                 dir.has(Name.REBUILD),

@@ -3,8 +3,8 @@ package io.garboard.lifecycle.startup;
 import io.garboard.core.backup.SavedState;
 import io.garboard.core.backup.StoppedEtcd;
 import io.garboard.core.cluster.ClusterMember;
+import io.garboard.core.datadir.BackendOpener;
 import io.garboard.core.datadir.DataDir;
-import io.garboard.core.datadir.Engines;
 import io.garboard.core.datadir.Markers;
 import io.garboard.core.datadir.Name;
 import io.garboard.core.datadir.Swap;
@@ -45,7 +45,7 @@ public final class EtcdImport implements Waiter<Step>, Closeable {
     }
 
     private final DataDir dir;
-    private final Engines engines;
+    private final BackendOpener backends;
     private final Quota quota;
     private final StartEnvironment environment;
     private final WaitingLog log;
@@ -56,10 +56,10 @@ public final class EtcdImport implements Waiter<Step>, Closeable {
     private long revision;
 
     /** Locks etcd's data, and checks the backend, quota and disk space. Call {@link #checkLayout} first. */
-    public EtcdImport(DataDir dir, String name, Engines engines, Quota quota, StartEnvironment environment)
+    public EtcdImport(DataDir dir, String name, BackendOpener backends, Quota quota, StartEnvironment environment)
             throws IOException {
         this.dir = dir;
-        this.engines = engines;
+        this.backends = backends;
         this.quota = quota;
         this.environment = environment;
         this.log = new WaitingLog(environment.nanoClock());
@@ -68,7 +68,7 @@ public final class EtcdImport implements Waiter<Step>, Closeable {
         this.lock = StoppedEtcd.lock(dir.root());
         try {
             // Tests that the backend can be created. This also deletes the leftovers of an interrupted import.
-            try (StagedMember trial = StagedMember.beside(dir)) {
+            try (StagedMember trial = StagedMember.createBesideExisting(dir)) {
                 createBackend(trial);
             }
             try {
@@ -86,7 +86,7 @@ public final class EtcdImport implements Waiter<Step>, Closeable {
     private void checkSize(long dataBytes) throws IOException {
         quota.check(dataBytes);
         ImportSpace.require(
-                dir, ImportSpace.beforehand(dataBytes, etcd.members().size()));
+                dir, ImportSpace.bytesNeededBefore(dataBytes, etcd.members().size()));
     }
 
     private void scan() throws IOException {
@@ -160,17 +160,17 @@ public final class EtcdImport implements Waiter<Step>, Closeable {
             // Scans early while etcd has a quorum, as a fault found now causes no outage. The import checks anyway.
             long voters =
                     etcd.members().stream().filter(each -> !each.learner()).count();
-            if (!isScanned && survey != null && survey.etcds() > voters / 2) {
+            if (!isScanned && survey != null && survey.etcdCount() > voters / 2) {
                 scan();
             }
             log.set(wait.waiting());
             return null;
         }
         log.set(null);
-        try (StagedMember made = StagedMember.beside(dir)) {
-            EtcdPosition position = step instanceof Step.Join join ? join(made, join.inviter()) : importState(made);
-            LogBootstrap.continueTerm(environment.wal(dir), made.wal(), etcd.identity(), etcd.term());
-            new Markers.Wal(dir.disk(), made.wal())
+        try (StagedMember staged = StagedMember.createBesideExisting(dir)) {
+            EtcdPosition position = step instanceof Step.Join join ? join(staged, join.inviter()) : importState(staged);
+            LogBootstrap.continueTerm(environment.wal(dir), staged.wal(), etcd.identity(), etcd.term());
+            new Markers.Wal(dir.disk(), staged.wal())
                     .setImported(new LogPosition(position.getIndex(), position.getTerm()));
             new Swap(dir).commitImport();
         }
@@ -183,50 +183,50 @@ public final class EtcdImport implements Waiter<Step>, Closeable {
         return step;
     }
 
-    private EtcdPosition importState(StagedMember made) throws IOException {
+    private EtcdPosition importState(StagedMember staged) throws IOException {
         WalIdentity identity = etcd.identity();
         LOG.info("importing etcd's data in {}", dir.root());
-        revision = made.fill(
-                engines, environment.random().nextLong(), environment.random(), (engine, work) -> copy(engine));
+        revision = staged.fill(
+                backends, environment.random().nextLong(), environment.random(), (backend, work) -> copy(backend));
         // Lists this member first, so that a joiner with only the first entries never sees itself as the only voter.
-        List<ClusterMember> founders = etcd.members().stream()
+        List<ClusterMember> initialMembers = etcd.members().stream()
                 .sorted(Comparator.comparing(each -> each.id() != identity.memberId()))
                 .toList();
-        LogBootstrap.create(environment.wal(dir), made.wal(), identity, founders, etcd.commands());
+        LogBootstrap.create(environment.wal(dir), staged.wal(), identity, initialMembers, etcd.commands());
 
         return own.getEtcdPosition();
     }
 
     /** Stages an empty member with etcd's cluster and member ids. The leader will send it the data. */
-    private EtcdPosition join(StagedMember made, ManagedStatus inviter) throws IOException {
+    private EtcdPosition join(StagedMember staged, ManagedStatus inviter) throws IOException {
         LOG.info("joining the imported cluster {}", Long.toHexString(own.getClusterId()));
-        createBackend(made);
+        createBackend(staged);
         dir.markers().setStagedIsNewHistory(false);
-        LogBootstrap.createEmpty(environment.wal(dir), made.wal(), etcd.identity());
+        LogBootstrap.createEmpty(environment.wal(dir), staged.wal(), etcd.identity());
         return inviter.getEtcdPosition();
     }
 
-    private void createBackend(StagedMember made) throws IOException {
+    private void createBackend(StagedMember staged) throws IOException {
         try {
-            engines.open(made.storage()).close();
+            backends.open(staged.storage()).close();
         } catch (StorageException e) {
             throw new IOException(e.getMessage(), e);
         }
     }
 
-    private long copy(StateMachineStorage engine) throws IOException, StorageException {
+    private long copy(StateMachineStorage backend) throws IOException, StorageException {
         AtomicLong step = new AtomicLong();
         try (SavedState state = StoppedEtcd.open(dir.root())) {
-            long last = state.fill(engine, 0, left -> {
+            long last = state.fill(backend, 0, left -> {
                 if (step.getAndSet(left >> PROGRESS_SHIFT) != left >> PROGRESS_SHIFT) {
                     LOG.info("importing etcd's data: {} MiB left", left >> 20);
                 }
             });
-            quota.check(VerifiedStorage.rowBytes(engine));
+            quota.check(VerifiedStorage.rowBytes(backend));
             ImportSpace.require(
                     dir,
-                    ImportSpace.afterwards(
-                            VerifiedStorage.rowBytes(engine), etcd.members().size()));
+                    ImportSpace.bytesNeededAfter(
+                            VerifiedStorage.rowBytes(backend), etcd.members().size()));
             return last;
         }
     }

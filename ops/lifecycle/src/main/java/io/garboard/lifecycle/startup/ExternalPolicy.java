@@ -21,14 +21,14 @@ record ExternalPolicy(ManagedStatus own, String finding, ClusterGoal goal, Peers
     /** Returns the next step, or null if the cluster file lists all members and the ordinary rules apply. */
     @Nullable
     Step decide() {
-        List<ManagedStatus> listing = outside.survey().where(peer -> seatIn(peer) != null);
-        List<ManagedMember> seats =
-                listing.stream().map(this::seatIn).distinct().toList();
+        List<ManagedStatus> listing = outside.survey().where(peer -> ownEntryIn(peer) != null);
+        List<ManagedMember> ownEntries =
+                listing.stream().map(this::ownEntryIn).distinct().toList();
         // Joins under the id that the external tool has added, since the tool waits for that id to start.
-        if (seats.size() == 1
-                && seats.get(0).getUnstarted()
-                && !ClusterGoal.External.isReplacement(seats.get(0).getId())) {
-            return new Step.Join(listing.get(0), seats.get(0).getId());
+        if (ownEntries.size() == 1
+                && ownEntries.get(0).getUnstarted()
+                && !ClusterGoal.External.isReplacement(ownEntries.get(0).getId())) {
+            return new Step.Join(listing.get(0), ownEntries.get(0).getId());
         } else if (goal.listsAll()) {
             return null;
         }
@@ -36,7 +36,7 @@ record ExternalPolicy(ManagedStatus own, String finding, ClusterGoal goal, Peers
         return leaders.isEmpty() ? withoutLeader() : join(leaders.get(0));
     }
 
-    private @Nullable ManagedMember seatIn(ManagedStatus peer) {
+    private @Nullable ManagedMember ownEntryIn(ManagedStatus peer) {
         return peer.getMembersList().stream()
                 .filter(member ->
                         member.getPeerUrlsList().stream().sorted().toList().equals(Survey.ownUrls(own)))
@@ -45,13 +45,13 @@ record ExternalPolicy(ManagedStatus own, String finding, ClusterGoal goal, Peers
     }
 
     private Step join(ManagedStatus leader) {
-        ManagedMember seat = seatIn(leader);
-        if (seat != null && seat.getLearner() && !ClusterGoal.External.isReplacement(seat.getId())) {
+        ManagedMember ownEntry = ownEntryIn(leader);
+        if (ownEntry != null && ownEntry.getLearner() && !ClusterGoal.External.isReplacement(ownEntry.getId())) {
             return Step.Wait.hold(new Waiting(Reason.UNUSABLE_DATA, "this learner has lost its data")
-                    .then(Action.REPLACE_MEMBER, Long.toHexString(seat.getId())));
-        } else if (seat == null && !outside.wasMember()) {
+                    .then(Action.REPLACE_MEMBER, Long.toHexString(ownEntry.getId())));
+        } else if (ownEntry == null && !outside.wasMember()) {
             return Step.Wait.hold(new Waiting(Reason.UNWANTED, "the cluster has no member at this peer URL")
-                    .then(Action.ADD_MEMBER, Action.addition(own.getName(), Survey.ownUrls(own))));
+                    .then(Action.ADD_MEMBER, Action.memberAddArguments(own.getName(), Survey.ownUrls(own))));
         }
         return Step.Wait.toJoin(ClusterPolicy.notAdded(leader));
     }
@@ -67,27 +67,28 @@ record ExternalPolicy(ManagedStatus own, String finding, ClusterGoal goal, Peers
                             Reason.UNUSABLE_DATA,
                             "this member cannot use its data (" + finding + "), and reaches no member that has any "
                                     + peers.errors())
-                    .unseen(peers, Action.LIST_AND_RESTORE, Action.listOf(List.of(own))));
+                    .withUnreachableAdvice(peers, Action.LIST_AND_RESTORE, Action.initialClusterOf(List.of(own))));
         } else if (outside.wasMember()
-                || !goal.mayFound()
+                || !goal.mayBootstrap()
                 || goal.continueFrom() != null
-                || !peers.answers().isEmpty()
+                || !peers.responses().isEmpty()
                 || !Objects.requireNonNull(goal.external()).peers().isEmpty()) {
             return Step.Wait.hold(new Waiting(
                             Reason.NO_ANSWER,
                             "this member belongs to a cluster, and no member with data responds " + peers.errors())
-                    .unseen(peers, Action.LIST_ALL, Action.listOf(List.of(own))));
+                    .withUnreachableAdvice(peers, Action.LIST_ALL, Action.initialClusterOf(List.of(own))));
         } else if (!outside.quiet()) {
             return Step.Wait.hold(new Waiting(Reason.FORMING, "listening for running members"));
         }
         Backups.Listing backups = outside.backups().get();
-        return switch (backups.histories()) {
-            case NONE -> new Step.Found();
+        return switch (backups.lineages()) {
+            case NONE -> new Step.BootstrapCluster();
             case UNKNOWN -> Step.Wait.hold(ClusterPolicy.unreadable(backups));
             case ONE, SEVERAL, IN_USE ->
-                Step.Wait.hold(
-                        new Waiting(Reason.NO_ANSWER, "the backup store has a cluster's files, and no member has contacted this one")
-                                .unseen(peers, Action.LIST_ALL, Action.listOf(List.of(own))));
+                Step.Wait.hold(new Waiting(
+                                Reason.NO_ANSWER,
+                                "the backup store has a cluster's files, and no member has contacted this one")
+                        .withUnreachableAdvice(peers, Action.LIST_ALL, Action.initialClusterOf(List.of(own))));
         };
     }
 }

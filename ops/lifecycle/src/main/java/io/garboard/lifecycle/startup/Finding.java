@@ -12,9 +12,9 @@ import org.jspecify.annotations.Nullable;
 public record Finding(Kind kind, String text, @Nullable Throwable cause) {
 
     public enum Kind {
-        CORRUPT_ENGINE,
+        CORRUPT_BACKEND,
         /** Forcing a new cluster failed, because the backend is being rebuilt and still lacks data. */
-        INCOMPLETE_ENGINE,
+        INCOMPLETE_BACKEND,
         /** The data has a fault that the member cannot repair by itself. */
         UNUSABLE
     }
@@ -24,9 +24,9 @@ public record Finding(Kind kind, String text, @Nullable Throwable cause) {
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
             String text = String.valueOf(cause.getMessage());
             if (cause instanceof StorageException e && e.isDamage()) {
-                return new Finding(Kind.CORRUPT_ENGINE, text, cause);
+                return new Finding(Kind.CORRUPT_BACKEND, text, cause);
             } else if (cause instanceof UnusableDataException) {
-                return new Finding(forced && state.rebuilding() ? Kind.INCOMPLETE_ENGINE : Kind.UNUSABLE, text, cause);
+                return new Finding(forced && state.rebuilding() ? Kind.INCOMPLETE_BACKEND : Kind.UNUSABLE, text, cause);
             } else if (cause instanceof WalCorruptException || isUnmarked(cause, state)) {
                 return new Finding(Kind.UNUSABLE, text, cause);
             }
@@ -38,7 +38,7 @@ public record Finding(Kind kind, String text, @Nullable Throwable cause) {
     private static boolean isUnmarked(Throwable cause, DirState state) {
         return cause instanceof StorageException e
                 && e.kind() == StorageException.Kind.REFUSED
-                && state.engine() != DirState.Engine.ABSENT
+                && state.backendState() != DirState.BackendState.ABSENT
                 && state.backend().isEmpty();
     }
 

@@ -35,7 +35,7 @@ public record ImportPolicy(ManagedStatus own, Survey peers) {
 
     public Step decide() {
         for (ManagedMember other : others(own).toList()) {
-            ManagedStatus peer = answer(other);
+            ManagedStatus peer = statusOf(other);
             // Skips a peer that has only just joined, since it has no member list yet.
             if (peer != null
                     && peer.getState() == State.RUNNING
@@ -48,7 +48,7 @@ public record ImportPolicy(ManagedStatus own, Survey peers) {
         ManagedMember importer = null;
         ManagedStatus best = own;
         for (ManagedMember voter : own.getMembersList()) {
-            ManagedStatus peer = voter.getId() == own.getMemberId() ? own : answer(voter);
+            ManagedStatus peer = voter.getId() == own.getMemberId() ? own : statusOf(voter);
             if (voter.getLearner()) {
                 continue;
             }
@@ -84,18 +84,18 @@ public record ImportPolicy(ManagedStatus own, Survey peers) {
                     .then(Action.UNDO_IMPORT, name(member))
                     .then(Action.REPLACE_MEMBER, id));
         }
-        ManagedMember seat = inviter.getMembersList().stream()
+        ManagedMember ownEntry = inviter.getMembersList().stream()
                 .filter(each -> each.getId() == own.getMemberId())
                 .findFirst()
                 .orElse(null);
-        if (seat == null) {
+        if (ownEntry == null) {
             return Step.Wait.hold(new Waiting(
                             Reason.UNWANTED,
                             name(member)
                                     + " runs the imported cluster, which does not list this member. Its data directory must be empty to join")
-                    .then(Action.ADD_MEMBER, Action.addition(own.getName(), ownUrls())));
+                    .then(Action.ADD_MEMBER, Action.memberAddArguments(own.getName(), ownUrls())));
         }
-        return seat.getUnstarted()
+        return ownEntry.getUnstarted()
                 ? new Step.Join(inviter, own.getMemberId())
                 : Step.Wait.hold(new Waiting(
                                 Reason.UNUSABLE_DATA,
@@ -111,18 +111,18 @@ public record ImportPolicy(ManagedStatus own, Survey peers) {
     }
 
     /** Returns the member's status, or null unless a response with its cluster id and member id has arrived. */
-    private @Nullable ManagedStatus answer(ManagedMember member) {
-        ManagedStatus status = peers.answers().get(urls(member));
+    private @Nullable ManagedStatus statusOf(ManagedMember member) {
+        ManagedStatus status = peers.responses().get(urls(member));
         return status != null && status.getClusterId() == own.getClusterId() && status.getMemberId() == member.getId()
                 ? status
                 : null;
     }
 
     private String why(ManagedMember member) {
-        if (!peers.answers().containsKey(urls(member))) {
+        if (!peers.responses().containsKey(urls(member))) {
             return peers.errors().getOrDefault(urls(member), "not asked yet");
         }
-        return answer(member) == null ? "it has another member's data, or none" : "it no longer has etcd's data";
+        return statusOf(member) == null ? "it has another member's data, or none" : "it no longer has etcd's data";
     }
 
     private static Stream<ManagedMember> others(ManagedStatus own) {

@@ -15,12 +15,12 @@ public final class ImportSpace {
      * Returns the free bytes needed before the import. In a cluster, each member holds a snapshot file as well as a
      * backend, whose pages may be only half full.
      */
-    public static long beforehand(long dataBytes, int members) {
-        return members == 1 ? dataBytes + WAL_SEGMENT_BYTES : 2 * dataBytes + afterwards(dataBytes, members);
+    public static long bytesNeededBefore(long dataBytes, int members) {
+        return members == 1 ? dataBytes + WAL_SEGMENT_BYTES : 2 * dataBytes + bytesNeededAfter(dataBytes, members);
     }
 
     /** Returns the free bytes that the importing member still needs after it has built the new backend. */
-    static long afterwards(long dataBytes, int members) {
+    static long bytesNeededAfter(long dataBytes, int members) {
         return members == 1 ? WAL_SEGMENT_BYTES : SnapshotSpace.toSend(dataBytes) + 2 * WAL_SEGMENT_BYTES;
     }
 

@@ -95,7 +95,7 @@ public final class ManagedStartup implements Waiter<Startup.Plan> {
         this.candidateId = newCandidateId();
         this.contactNanos = nanoClock.getAsLong();
         this.retryNanos = contactNanos + RETRY_NANOS;
-        startup.follow(goal);
+        startup.setGoal(goal);
         this.status = own(startup.policy());
         this.known = new KnownMembers(status.getName(), dir);
         this.preparation = new RestorePreparation(status.getName(), dir, backups, nanoClock);
@@ -177,7 +177,7 @@ public final class ManagedStartup implements Waiter<Startup.Plan> {
     }
 
     private Startup.@Nullable Plan step(@Nullable Survey survey) throws IOException {
-        follow(survey);
+        refreshGoal(survey);
         Waiting obstacle = null;
         while (true) {
             Peers peers = survey == null
@@ -202,7 +202,7 @@ public final class ManagedStartup implements Waiter<Startup.Plan> {
                 }
                 await(own, wait.waiting(), wait.joinable());
                 if (wait.waiting().reason() == Reason.FORMING
-                        && !goal.founder().getName().equals(own.getName())) {
+                        && !goal.firstMember().getName().equals(own.getName())) {
                     // The first listed member bootstraps or restores only after this one has listed its backups.
                     var unused = listBackups();
                     await(own, wait.waiting(), wait.joinable());
@@ -224,7 +224,7 @@ public final class ManagedStartup implements Waiter<Startup.Plan> {
                 }
             } else if (step instanceof Step.Restore restore) {
                 return restore(policy, restore.setting());
-            } else if (step instanceof Step.Found) {
+            } else if (step instanceof Step.BootstrapCluster) {
                 LOG.info("bootstrapping a new cluster: every member is empty, and there is no backup");
                 setAside(policy);
                 if (goal.members().size() == 1) {
@@ -232,8 +232,8 @@ public final class ManagedStartup implements Waiter<Startup.Plan> {
                 }
                 return new Startup.Plan(
                         policy.backend(true),
-                        startup.rules().forFirstStart(List.of(founder(own)), List.of()),
-                        founding());
+                        startup.baseSettings().forFirstStart(List.of(initialMember(own)), List.of()),
+                        newClusterIdentity());
             } else if (step instanceof Step.NoteDecision note) {
                 dir.markers().addDecision(note.decision().marker());
             } else if (step instanceof Step.Reject reject) {
@@ -247,7 +247,7 @@ public final class ManagedStartup implements Waiter<Startup.Plan> {
         }
     }
 
-    private void follow(@Nullable Survey survey) throws IOException {
+    private void refreshGoal(@Nullable Survey survey) throws IOException {
         List<String> decided = dir.markers().decisions();
         if (survey != null
                 && !configured.listsAll()
@@ -256,8 +256,8 @@ public final class ManagedStartup implements Waiter<Startup.Plan> {
             known.adopt(status, survey);
         }
         goal = known.complete(configured, decided, false);
-        startup.follow(goal);
-        preparation.follow(goal.restore(), goal);
+        startup.setGoal(goal);
+        preparation.updateSetting(goal.restore(), goal);
     }
 
     private ManagedStatus own(StartPolicy policy) {
@@ -266,7 +266,7 @@ public final class ManagedStartup implements Waiter<Startup.Plan> {
 
     private Backups.Listing listBackups() {
         Backups.Listing listing = backups.list(goal.restore());
-        boolean listed = listing.histories() != Backups.Histories.UNKNOWN;
+        boolean listed = listing.lineages() != Backups.Lineages.UNKNOWN;
         stored = StoredBackups.newBuilder()
                 .setListed(listed)
                 .setRevision(listing.revision())
@@ -278,7 +278,7 @@ public final class ManagedStartup implements Waiter<Startup.Plan> {
     private void recordCallers(StartPolicy policy, Step.Wait wait, Survey survey) throws IOException {
         if (wait.joinable()) {
             // Treats responding peers as callers, since the leader may remove the old id before it gets to call.
-            survey.answers().keySet().forEach(urls -> callers.called(urls, nanoClock.getAsLong()));
+            survey.responses().keySet().forEach(urls -> callers.called(urls, nanoClock.getAsLong()));
         }
         // A removed member ignores its callers unless it is rejoining, since a lagging follower may still call it.
         if (wait.joinable() || !policy.state().obsolete()) {
@@ -333,7 +333,7 @@ public final class ManagedStartup implements Waiter<Startup.Plan> {
                 .toList();
         return new Startup.Plan(
                 policy.backend(true),
-                startup.rules().forFirstStart(List.of(), members),
+                startup.baseSettings().forFirstStart(List.of(), members),
                 new WalIdentity(inviter.getClusterId(), join.memberId()));
     }
 
@@ -352,13 +352,13 @@ public final class ManagedStartup implements Waiter<Startup.Plan> {
                 decisions.add(setting.values().marker());
             }
             try {
-                backups.restore(setting, policy.backend(true), founding(), founder(own), () -> {
+                backups.restore(setting, policy.backend(true), newClusterIdentity(), initialMember(own), () -> {
                     if (!isQuiet()) {
                         throw new IOException("a running member contacted this one during the restore");
                     }
                     setAside(policy);
                 });
-                return new Startup.Plan(policy.backend(true), startup.rules(), founding());
+                return new Startup.Plan(policy.backend(true), startup.baseSettings(), newClusterIdentity());
             } catch (IOException e) {
                 restoreFailure = "the restore failed, and will be tried again: " + e.getMessage();
                 restoreRetryNanos = nanoClock.getAsLong() + RETRY_NANOS;
@@ -376,12 +376,12 @@ public final class ManagedStartup implements Waiter<Startup.Plan> {
         startup.setFinding(null);
     }
 
-    private ClusterMember founder(ManagedStatus own) {
+    private ClusterMember initialMember(ManagedStatus own) {
         return new ClusterMember(candidateId, "", Survey.ownUrls(own), List.of(), false);
     }
 
     /** Returns the identity for a bootstrapped or restored cluster, with a cluster id that was never used before. */
-    private WalIdentity founding() {
+    private WalIdentity newClusterIdentity() {
         return new WalIdentity(ClusterIdentity.clusterId(List.of(candidateId)), candidateId);
     }
 

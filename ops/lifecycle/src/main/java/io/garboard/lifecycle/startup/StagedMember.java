@@ -1,7 +1,7 @@
 package io.garboard.lifecycle.startup;
 
+import io.garboard.core.datadir.BackendOpener;
 import io.garboard.core.datadir.DataDir;
-import io.garboard.core.datadir.Engines;
 import io.garboard.core.datadir.Markers;
 import io.garboard.core.datadir.Name;
 import io.garboard.core.datadir.Swap;
@@ -20,7 +20,7 @@ public record StagedMember(DataDir dir) implements AutoCloseable {
     /** Creates the staging directory. Throws if the data directory already has a member's data or WAL. */
     public static StagedMember create(DataDir dir) throws IOException {
         requireEmpty(dir);
-        return beside(dir);
+        return createBesideExisting(dir);
     }
 
     public static void requireEmpty(DataDir dir) throws IOException {
@@ -34,17 +34,17 @@ public record StagedMember(DataDir dir) implements AutoCloseable {
     }
 
     /** Creates an empty staging directory, even if a {@code member} directory exists, as etcd's does in an import. */
-    public static StagedMember beside(DataDir dir) throws IOException {
+    public static StagedMember createBesideExisting(DataDir dir) throws IOException {
         StagedMember staged = new StagedMember(dir);
-        Path made = dir.path(Name.UNFINISHED);
+        Path stagingDir = dir.path(Name.UNFINISHED);
         // The directory itself stays, so that no crash makes an interrupted restore look like an empty volume.
-        for (String leftover : dir.disk().list(made)) {
-            new Swap(dir).discard(made.resolve(leftover));
+        for (String leftover : dir.disk().list(stagingDir)) {
+            new Swap(dir).discard(stagingDir.resolve(leftover));
         }
         for (Name part : List.of(Name.WAL, Name.STORAGE, Name.SNAP)) {
             dir.disk().createDirectories(dir.staged(part));
         }
-        dir.disk().forceDirectory(dir.root());
+        dir.disk().fsyncDirectory(dir.root());
         dir.markers().setStagedIsNewHistory(true);
         return staged;
     }
@@ -57,24 +57,24 @@ public record StagedMember(DataDir dir) implements AutoCloseable {
         return dir.staged(Name.WAL);
     }
 
-    public interface Filling {
+    public interface RowLoader {
 
         /** Writes the rows, and returns the last revision. {@code work} is an empty, temporary directory. */
-        long run(StateMachineStorage engine, Path work) throws IOException, StorageException;
+        long run(StateMachineStorage backend, Path work) throws IOException, StorageException;
     }
 
     /**
      * Creates and fills the backend, and returns its last revision.
      *
-     * @param salt see {@link LogBootstrap#begin(StateMachineStorage, long)}
+     * @param salt see {@link LogBootstrap#initializeRestored(StateMachineStorage, long)}
      */
-    public long fill(Engines engines, long salt, RandomGenerator random, Filling filling) throws IOException {
+    public long fill(BackendOpener backends, long salt, RandomGenerator random, RowLoader loader) throws IOException {
         Path work = dir.path(Name.UNFINISHED).resolve("work");
         dir.disk().createDirectories(work);
-        try (StateMachineStorage engine = engines.open(storage())) {
-            long revision = filling.run(engine, work);
-            WalBinding.create(engine, new Markers.Wal(dir.disk(), wal()), random);
-            LogBootstrap.begin(engine, salt);
+        try (StateMachineStorage backend = backends.open(storage())) {
+            long revision = loader.run(backend, work);
+            WalBinding.create(backend, new Markers.Wal(dir.disk(), wal()), random);
+            LogBootstrap.initializeRestored(backend, salt);
             new Swap(dir).discard(work);
             return revision;
         } catch (StorageException e) {

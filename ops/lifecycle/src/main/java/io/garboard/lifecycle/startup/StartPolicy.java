@@ -36,7 +36,7 @@ public record StartPolicy(DirState state, @Nullable Finding finding, StartFlags 
     public Step decide(@Nullable Peers peers) {
         ClusterGoal goal = flags.goal();
 
-        Step step = finishing();
+        Step step = directoryStep();
         if (step != null) {
             return step;
         } else if (goal == null) {
@@ -54,7 +54,7 @@ public record StartPolicy(DirState state, @Nullable Finding finding, StartFlags 
         } else if (claimed && !goal.hasPendingRestore(state.decisions())) {
             return chooseCluster(goal, peers.survey());
         }
-        boolean mayRun = state.exclusion() == null && !isCorrupt() && !found(Finding.Kind.INCOMPLETE_ENGINE);
+        boolean mayRun = state.exclusion() == null && !isCorrupt() && !hasFinding(Finding.Kind.INCOMPLETE_BACKEND);
         step = new ClusterPolicy(own, String.valueOf(unusable()), mayRun, state.replaceable(), goal, peers).decide();
         return step instanceof Step.Run run ? start(run) : step;
     }
@@ -97,9 +97,9 @@ public record StartPolicy(DirState state, @Nullable Finding finding, StartFlags 
                         "this member bootstrapped a cluster of its own, but another cluster has its peer URL")
                 .then(Action.KEEP_OWN, flags.name());
         if (goal.external() == null) {
-            return stop(claimed.then(Action.REJOIN_EMPTY));
+            return refuseOrWait(claimed.then(Action.REJOIN_EMPTY));
         }
-        return stop(
+        return refuseOrWait(
                 leaders.isEmpty()
                         ? claimed.then(Action.START_OTHER)
                         : claimed.then(Action.REJOIN_BY_SETTING, leaders.get(0).getName()));
@@ -107,9 +107,9 @@ public record StartPolicy(DirState state, @Nullable Finding finding, StartFlags 
 
     /** Returns the next step that must run before the member's listeners open, or null if none is left. */
     public @Nullable Step prepare() {
-        Step step = finishing();
+        Step step = directoryStep();
         boolean converts = flags.backendNamed()
-                && state.engine() == DirState.Engine.PRESENT
+                && state.backendState() == DirState.BackendState.PRESENT
                 && finding == null
                 && flags.installed().contains(state.backend())
                 && !state.backend().equals(flags.backend())
@@ -117,7 +117,7 @@ public record StartPolicy(DirState state, @Nullable Finding finding, StartFlags 
         return step == null && converts ? new Step.Convert(state.backend(), flags.backend()) : step;
     }
 
-    private @Nullable Step finishing() {
+    private @Nullable Step directoryStep() {
         DataDir dir = state.dir();
         Path member = dir.path(Name.MEMBER);
         Swap.Interrupted interrupted = state.interrupted();
@@ -165,22 +165,23 @@ public record StartPolicy(DirState state, @Nullable Finding finding, StartFlags 
             return new Step.Refuse(
                     exclusionText(exclusion) + (flags.forceNewCluster() ? ". " + FLAG_IGNORED : ""), true);
         } else if (exclusion != null && !force) {
-            return stop(new Waiting(Reason.UNUSABLE_DATA, "this member has committed entries that its cluster lacks")
-                    .then(Action.KEEP_OWN, flags.name())
-                    .then(Action.REJOIN_EMPTY));
+            return refuseOrWait(
+                    new Waiting(Reason.UNUSABLE_DATA, "this member has committed entries that its cluster lacks")
+                            .then(Action.KEEP_OWN, flags.name())
+                            .then(Action.REJOIN_EMPTY));
 
         } else if (isCorrupt()) {
             boolean hasSource = !force || (state.walFromStart() && !state.rebuilding());
             return state.replaceable() && hasSource ? new Step.Quarantine() : new Step.Salvage(flags.dropDamagedRows());
-        } else if (force && found(Finding.Kind.INCOMPLETE_ENGINE)) {
+        } else if (force && hasFinding(Finding.Kind.INCOMPLETE_BACKEND)) {
             KeptCopy copy = state.copies().stream()
-                    .filter(each -> each.temporary() && each.hasEngine() && each.hasWal())
+                    .filter(each -> each.temporary() && each.hasBackend() && each.hasWal())
                     .findFirst()
                     .orElse(null);
             if (copy != null && flags.dropDamagedRows()) {
                 return new Step.PutBack(copy);
             }
-            return stop(new Waiting(
+            return refuseOrWait(new Waiting(
                     Reason.UNUSABLE_DATA,
                     findingText()
                             + (copy == null
@@ -205,19 +206,19 @@ public record StartPolicy(DirState state, @Nullable Finding finding, StartFlags 
             return "it bootstrapped an empty cluster, but a running cluster has its peer URL";
         } else if (flags.goal() != null && state.hasWal() && state.obsolete()) {
             return "it was removed from its cluster, or replaced by a restore";
-        } else if (found(Finding.Kind.UNUSABLE)) {
+        } else if (hasFinding(Finding.Kind.UNUSABLE)) {
             return findingText();
         } else if (state.hasWal() && state.identity() == null && state.content() == DirState.Content.GARBOARD) {
             return "WAL is corrupt: no segment in " + dir.wal()
                     + " has a readable header. Check the disk, and remove this"
                     + " member and add it again with an empty data directory, or restore a backup";
-        } else if (state.engine() != DirState.Engine.ABSENT
+        } else if (state.backendState() != DirState.BackendState.ABSENT
                 && !state.backend().isEmpty()
                 && !flags.installed().contains(state.backend())) {
             return dir.path(Name.ENGINE) + " is corrupt, or names a backend that is not installed: '" + state.backend()
                     + "'. If this member has used that backend, add its plug-in to --plugin-dir. Otherwise write the right one of "
                     + new TreeSet<>(flags.installed()) + " into the file";
-        } else if (flags.goal() != null && !state.hasWal() && state.engine() != DirState.Engine.ABSENT) {
+        } else if (flags.goal() != null && !state.hasWal() && state.backendState() != DirState.BackendState.ABSENT) {
             return "there is no WAL in " + dir.wal();
         } else if (flags.goal() != null && !state.hasWal() && !state.copies().isEmpty()) {
             // The data that was set aside may be the cluster's last copy, so the member does not count as empty.
@@ -251,17 +252,17 @@ public record StartPolicy(DirState state, @Nullable Finding finding, StartFlags 
 
     /** Returns the name of the backend to use. {@code replacing} means that the current data will be set aside. */
     public String backend(boolean replacing) {
-        boolean isNew = replacing || state.engine() == DirState.Engine.ABSENT;
+        boolean isNew = replacing || state.backendState() == DirState.BackendState.ABSENT;
         return flags.installed().contains(state.backend()) && !(isNew && flags.backendNamed())
                 ? state.backend()
                 : flags.backend();
     }
 
     private boolean isCorrupt() {
-        return state.engine() == DirState.Engine.CORRUPT || found(Finding.Kind.CORRUPT_ENGINE);
+        return state.backendState() == DirState.BackendState.CORRUPT || hasFinding(Finding.Kind.CORRUPT_BACKEND);
     }
 
-    private boolean found(Finding.Kind kind) {
+    private boolean hasFinding(Finding.Kind kind) {
         return finding != null && finding.kind() == kind;
     }
 
@@ -275,7 +276,7 @@ public record StartPolicy(DirState state, @Nullable Finding finding, StartFlags 
     }
 
     /** Refuses to start. A self-managed member waits instead of exiting, so it can respond to peers and probes. */
-    private Step stop(Waiting waiting) {
+    private Step refuseOrWait(Waiting waiting) {
         return flags.goal() == null ? refuse(waiting.text()) : Step.Wait.hold(waiting);
     }
 

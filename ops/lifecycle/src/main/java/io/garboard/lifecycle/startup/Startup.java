@@ -1,7 +1,7 @@
 package io.garboard.lifecycle.startup;
 
+import io.garboard.core.datadir.BackendOpener;
 import io.garboard.core.datadir.DataDir;
-import io.garboard.core.datadir.Engines;
 import io.garboard.core.datadir.Exclusion;
 import io.garboard.core.datadir.Swap;
 import io.garboard.core.member.bootstrap.MemberStorage;
@@ -26,7 +26,7 @@ public final class Startup {
 
     public interface Host {
 
-        Engines engines(String backend);
+        BackendOpener backends(String backend);
 
         /** Creates the directories, and locks them for this process. */
         default void lock() throws IOException {}
@@ -37,7 +37,7 @@ public final class Startup {
         }
 
         default void convert(DataDir dir, String from, String to) throws IOException, StorageException {
-            EngineConversion.run(dir, engines(from), engines(to));
+            BackendConversion.run(dir, backends(from), backends(to));
         }
     }
 
@@ -49,7 +49,7 @@ public final class Startup {
 
     private final DataDir dir;
     private final Swap swap;
-    private final ClusterSettings rules;
+    private final ClusterSettings baseSettings;
     private final Host host;
 
     /** The kinds of repair already done. Each runs once per process, so that a failing disk causes no loop. */
@@ -59,11 +59,11 @@ public final class Startup {
     private @Nullable Finding finding;
     private boolean forced;
 
-    public Startup(DataDir dir, StartFlags flags, ClusterSettings rules, Host host) {
+    public Startup(DataDir dir, StartFlags flags, ClusterSettings baseSettings, Host host) {
         this.dir = dir;
         this.swap = new Swap(dir);
         this.flags = flags;
-        this.rules = rules;
+        this.baseSettings = baseSettings;
         this.host = host;
     }
 
@@ -78,7 +78,7 @@ public final class Startup {
                 host.lock();
                 locked = true;
             } else if (step == null) {
-                followForceFlag(policy);
+                trackForceFlag(policy);
                 return policy.backend(false);
             } else {
                 run(step, policy);
@@ -90,7 +90,7 @@ public final class Startup {
      * Ensures that {@code --force-new-cluster} takes effect again only after a start without it. A forgotten flag would
      * otherwise split this member from its cluster at each restart.
      */
-    private void followForceFlag(StartPolicy policy) throws IOException {
+    private void trackForceFlag(StartPolicy policy) throws IOException {
         if (!flags.forceNewCluster()) {
             dir.markers().wal().clearForcedBy();
         } else if (policy.hadForceFlag()) {
@@ -126,7 +126,7 @@ public final class Startup {
     }
 
     public MemberStorage open(Plan plan) throws IOException, StorageException {
-        return MemberStorage.open(dir, host.engines(plan.backend()), flags.dropDamagedRows());
+        return MemberStorage.open(dir, host.backends(plan.backend()), flags.dropDamagedRows());
     }
 
     /** Returns whether the member's data caused a failed start, in which case the caller asks for another plan. */
@@ -148,7 +148,7 @@ public final class Startup {
         WalIdentity identity = policy.state().identity();
         forced = start instanceof Step.ForceNewCluster && identity != null;
 
-        return new Plan(policy.backend(false), rules.withForceNew(forced), identity);
+        return new Plan(policy.backend(false), baseSettings.withForceNew(forced), identity);
     }
 
     /** Runs a local step, which involves neither the peers nor the backup store. */
@@ -174,8 +174,8 @@ public final class Startup {
             if (step instanceof Step.Convert convert) {
                 host.convert(dir, convert.from(), convert.to());
             } else if (step instanceof Step.Salvage salvage) {
-                DamagedRows.drop(
-                        policy.state(), host.engines(policy.backend(false)), salvage.drop(), policy.findingText());
+                CorruptRows.drop(
+                        policy.state(), host.backends(policy.backend(false)), salvage.drop(), policy.findingText());
             } else if (step instanceof Step.PutBack back) {
                 LOG.warn(
                         "no other member can supply the data: going back to the corrupt backend in {}",
@@ -203,11 +203,11 @@ public final class Startup {
         return dir;
     }
 
-    ClusterSettings rules() {
-        return rules;
+    ClusterSettings baseSettings() {
+        return baseSettings;
     }
 
-    void follow(ClusterGoal goal) {
+    void setGoal(ClusterGoal goal) {
         flags = flags.with(goal);
     }
 

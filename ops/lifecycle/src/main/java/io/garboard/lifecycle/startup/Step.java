@@ -39,7 +39,7 @@ public sealed interface Step {
     /** Polls the other members, because the decision depends on their status. */
     record AskPeers() implements Step {}
 
-    record Found() implements Step {}
+    record BootstrapCluster() implements Step {}
 
     record Restore(ClusterGoal.@Nullable Restore setting) implements Step {}
 

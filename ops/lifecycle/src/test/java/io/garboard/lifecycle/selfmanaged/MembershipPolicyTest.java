@@ -132,7 +132,7 @@ class MembershipPolicyTest {
     }
 
     @Test
-    void aMemberThatIsGoneIsRemovedOnceNobodyNamesIt() {
+    void absentMemberIsRemovedOnceNoMemberListsIt() {
         isGone(5);
         runs(1, 4);
         runs(2, 4);

@@ -54,7 +54,7 @@ class ClusterPolicyTest {
             0, EMPTY,    INVITER,   RIVAL,    NONE,    SEVERAL_CLUSTERS
             0, EMPTY,    INVITER,   FORCED,   NONE,    SEVERAL_CLUSTERS
             """)
-    void decides(int self, String first, String second, String third, Backups.Histories store, String expected) {
+    void decides(int self, String first, String second, String third, Backups.Lineages store, String expected) {
         List<String> kinds = List.of(first, second, third);
         Map<List<String>, ManagedStatus> answers = new LinkedHashMap<>();
         for (int i = 0; i < 3; i++) {
@@ -88,7 +88,7 @@ class ClusterPolicyTest {
                 .addAllDecisions(leaderless ? List.of(setting.leaderless().marker()) : List.of())
                 .build();
 
-        assertThat(decide(own, goal, answers, quiet, Backups.Histories.NONE)).isEqualTo(expected);
+        assertThat(decide(own, goal, answers, quiet, Backups.Lineages.NONE)).isEqualTo(expected);
     }
 
     @ParameterizedTest
@@ -111,12 +111,12 @@ class ClusterPolicyTest {
                 .build();
         ClusterGoal goal = new ClusterGoal(WANTED, true, true, null, setting);
 
-        assertThat(decide(own, goal, answers, false, Backups.Histories.NONE)).isEqualTo(expected);
+        assertThat(decide(own, goal, answers, false, Backups.Lineages.NONE)).isEqualTo(expected);
     }
 
     @ParameterizedTest
     @CsvSource({"UNKNOWN, false, Start", "ONE, false, Start", "UNKNOWN, true, BACKUP_STORE", "ONE, true, RESTORE"})
-    void aMemberWaitsOnlyForARestoreThatItIsPreparedFor(Backups.Histories store, boolean isPrepared, String expected) {
+    void aMemberWaitsOnlyForARestoreThatItIsPreparedFor(Backups.Lineages store, boolean isPrepared, String expected) {
         prepared = isPrepared;
         ClusterGoal.Restore setting = new ClusterGoal.Restore("a", null, 0, "");
         ManagedStatus own = status(0, "STOPPED");
@@ -155,7 +155,7 @@ class ClusterPolicyTest {
         }
         ClusterGoal goal = new ClusterGoal(WANTED, true, true, null, setting);
 
-        assertThat(decide(status(self, kinds.get(self)), goal, answers, true, Backups.Histories.NONE))
+        assertThat(decide(status(self, kinds.get(self)), goal, answers, true, Backups.Lineages.NONE))
                 .isEqualTo(expected);
     }
 
@@ -169,11 +169,7 @@ class ClusterPolicyTest {
                 .build();
 
         assertThat(decide(
-                        own,
-                        new ClusterGoal(WANTED, true, true, setting, null),
-                        Map.of(),
-                        true,
-                        Backups.Histories.NONE))
+                        own, new ClusterGoal(WANTED, true, true, setting, null), Map.of(), true, Backups.Lineages.NONE))
                 .isEqualTo(expected);
     }
 
@@ -188,7 +184,7 @@ class ClusterPolicyTest {
         prepared = true;
         ClusterGoal goal = new ClusterGoal(wanted, true, true, setting, null);
 
-        assertThat(decide(own, goal, Map.of(), true, Backups.Histories.ONE)).isEqualTo(expected);
+        assertThat(decide(own, goal, Map.of(), true, Backups.Lineages.ONE)).isEqualTo(expected);
     }
 
     @ParameterizedTest
@@ -200,7 +196,7 @@ class ClusterPolicyTest {
                 CANDIDATE,
                 true,
                 false,
-                () -> new Backups.Listing(Backups.Histories.NONE, "", Set.of(), ""),
+                () -> new Backups.Listing(Backups.Lineages.NONE, "", Set.of(), ""),
                 false,
                 null);
         ClusterGoal goal = new ClusterGoal(WANTED, true, true, null, null);
@@ -217,9 +213,9 @@ class ClusterPolicyTest {
             ClusterGoal goal,
             Map<List<String>, ManagedStatus> answers,
             boolean quiet,
-            Backups.Histories store) {
+            Backups.Lineages store) {
         Backups.Listing listing =
-                new Backups.Listing(store, "", Set.of(), store == Backups.Histories.NONE ? "no files" : "");
+                new Backups.Listing(store, "", Set.of(), store == Backups.Lineages.NONE ? "no files" : "");
         Peers peers = new Peers(new Survey(answers, Map.of()), CANDIDATE, quiet, false, () -> listing, prepared, null);
         Step step = new ClusterPolicy(own, "", true, false, goal, peers).decide();
         return step instanceof Step.Wait wait

@@ -36,7 +36,7 @@ class ExternalPolicyTest {
             leader,                    called,     NONE,    JOINING asks
             leader,                    others,     NONE,    UNWANTED
             """)
-    void decides(String found, String given, Backups.Histories store, String expected) {
+    void decides(String found, String given, Backups.Lineages store, String expected) {
         ManagedStatus.Builder peer =
                 ManagedStatus.newBuilder().setState(ManagedStatus.State.RUNNING).setLeader(found.contains("leader"));
         peer.addMembersBuilder();

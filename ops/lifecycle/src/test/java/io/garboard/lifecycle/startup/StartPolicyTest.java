@@ -3,7 +3,7 @@ package io.garboard.lifecycle.startup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.garboard.core.datadir.DataDir;
-import io.garboard.core.datadir.MemoryEngines;
+import io.garboard.core.datadir.MemoryBackends;
 import io.garboard.core.datadir.Name;
 import io.garboard.core.raft.LogPosition;
 import io.garboard.core.snapshot.DyingDisk;
@@ -74,7 +74,7 @@ class StartPolicyTest {
     void decidesWithoutWriting(String files, String flags, String expected) throws Exception {
         FaultDisk disk = new FaultDisk();
         create(DataDir.of(disk, Path.of("/data"), null), files);
-        MemoryEngines changes = new MemoryEngines();
+        MemoryBackends changes = new MemoryBackends();
         changes.dieAfter(0);
         List<String> given = List.of(String.valueOf(flags).split(" ", -1));
         StartFlags start = new StartFlags(

@@ -1,7 +1,7 @@
 package io.garboard.lifecycle.startup;
 
+import io.garboard.core.datadir.BackendOpener;
 import io.garboard.core.datadir.DataDir;
-import io.garboard.core.datadir.Engines;
 import io.garboard.core.datadir.Markers;
 import io.garboard.core.datadir.Name;
 import io.garboard.core.member.bootstrap.MemberStorage;
@@ -13,13 +13,13 @@ import java.util.List;
 import java.util.Set;
 
 /** A process with one backend, which no other process competes with. */
-public record TestHost(DataDir dir, Engines engines) implements Startup.Host {
+public record TestHost(DataDir dir, BackendOpener backends) implements Startup.Host {
 
     public static final String BACKEND = "memory";
 
     /** Takes the steps of a start with no special flag. */
-    public static MemberStorage open(DataDir dir, Engines engines) throws IOException, StorageException {
-        Startup startup = new TestHost(dir, engines).startup(ClusterSettings.found(List.of()), "", false, null);
+    public static MemberStorage open(DataDir dir, BackendOpener backends) throws IOException, StorageException {
+        Startup startup = new TestHost(dir, backends).startup(ClusterSettings.bootstrap(List.of()), "", false, null);
         startup.prepare();
         return startup.open(startup.next());
     }
@@ -31,8 +31,8 @@ public record TestHost(DataDir dir, Engines engines) implements Startup.Host {
     }
 
     @Override
-    public Engines engines(String backend) {
-        return engines;
+    public BackendOpener backends(String backend) {
+        return backends;
     }
 
     @Override

@@ -4,12 +4,12 @@ import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.protobuf.ByteString;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.error.EtcdError.GrpcCode;
-import io.garboard.core.service.Answers;
-import io.garboard.core.service.Answers.RefusedException;
 import io.garboard.core.service.Member;
 import io.garboard.core.service.Ranges;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.ResponseCallback;
+import io.garboard.core.service.Responses;
+import io.garboard.core.service.Responses.RefusedException;
 import io.garboard.etcd.mvcc.KeyValue;
 import io.garboard.etcd.rpc.LeaseTimeToLiveRequest;
 import io.garboard.etcd.rpc.RangeRequest;
@@ -77,7 +77,7 @@ public final class LiveCluster {
     }
 
     private RangeResponse range(RangeRequest.Builder request) throws IOException {
-        return ask(member().kv()::range, request.build());
+        return send(member().kv()::range, request.build());
     }
 
     private @Nullable KeyValue first(RangeRequest.Builder request) throws IOException {
@@ -132,7 +132,7 @@ public final class LiveCluster {
     /** Returns the etcd version that the cluster reports, or an empty string if it refuses the request. */
     public String version() throws IOException {
         try {
-            return ask(member().maintenance()::status, StatusRequest.getDefaultInstance())
+            return send(member().maintenance()::status, StatusRequest.getDefaultInstance())
                     .getVersion();
         } catch (RefusedException e) {
             return "";
@@ -140,7 +140,7 @@ public final class LiveCluster {
     }
 
     public boolean hasLease(long id) throws IOException {
-        return ask(
+        return send(
                                 member().lease()::timeToLive,
                                 LeaseTimeToLiveRequest.newBuilder().setID(id).build())
                         .getTTL()
@@ -149,13 +149,13 @@ public final class LiveCluster {
 
     /** Runs a transaction with retries, so its compares must guard against it being applied twice. */
     public TxnResponse txn(TxnRequest request) throws IOException {
-        return ask(member().kv()::txn, request);
+        return send(member().kv()::txn, request);
     }
 
-    private <Q, T> T ask(Method<Q, T> method, Q request) throws IOException {
+    private <Q, T> T send(Method<Q, T> method, Q request) throws IOException {
         for (int attempt = 1; ; attempt++) {
             try {
-                return Answers.await(
+                return Responses.await(
                         timeoutSeconds, callback -> method.call(RequestContext.INTERNAL, request, callback));
             } catch (RefusedException e) {
                 if (e.error().code() != GrpcCode.UNAVAILABLE || attempt == ATTEMPTS) {

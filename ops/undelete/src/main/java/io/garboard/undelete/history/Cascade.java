@@ -65,7 +65,7 @@ public final class Cascade {
         if (container.withContents()) {
             Rewind rewind = new Rewind(container, new Point.AtRevision(past.revision()), past.revision(), spool);
             past.segment().scan(container, rewind);
-            PastState contents = rewind.found(past.segment());
+            PastState contents = rewind.stateAtPoint(past.segment());
             if (contents == null) {
                 throw new IOException("revision " + past.revision() + " is compacted");
             }

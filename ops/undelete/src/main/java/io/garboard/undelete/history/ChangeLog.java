@@ -91,7 +91,8 @@ public final class ChangeLog implements Segment.Listener {
         if (row.revision() <= reached) {
             return;
         }
-        ByteString key = ByteString.copyFrom(row.key().asReadOnlyByteBuffer()); // Copied, so as not to pin a large response.
+        ByteString key =
+                ByteString.copyFrom(row.key().asReadOnlyByteBuffer()); // Copied, so as not to pin a large response.
         if (row.isDeletion()) {
             deleted(key, row);
         } else {

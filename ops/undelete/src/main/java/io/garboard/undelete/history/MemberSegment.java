@@ -54,18 +54,18 @@ final class MemberSegment implements Segment {
         Predicate<ByteString> selected = selection.matcher();
         cluster.replay(selection.range(), first, last, row -> {
             if (selected.test(row.getKey())) {
-                tell(times.headMap(row.getModRevision()), listener);
+                reportTimes(times.headMap(row.getModRevision()), listener);
                 listener.row(Row.of(row));
             }
             return !listener.isDone();
         });
         if (!listener.isDone()) {
-            tell(times, listener);
+            reportTimes(times, listener);
             listener.end(last);
         }
     }
 
-    private static void tell(Map<Long, Instant> times, Listener listener) {
+    private static void reportTimes(Map<Long, Instant> times, Listener listener) {
         times.forEach(listener::time);
         times.clear();
     }

@@ -33,7 +33,7 @@ public record PastState(
     }
 
     /** Whether this state was read from the live cluster, whose next compaction may remove it. */
-    public boolean isPerishable() {
+    public boolean isFromLiveCluster() {
         return segment instanceof MemberSegment;
     }
 

@@ -84,7 +84,8 @@ final class Rewind implements Segment.Listener {
         if (revision > start) {
             var unused = anchorsAtStart();
         }
-        ByteString key = ByteString.copyFrom(row.key().asReadOnlyByteBuffer()); // Copied, so as not to pin a large response.
+        ByteString key =
+                ByteString.copyFrom(row.key().asReadOnlyByteBuffer()); // Copied, so as not to pin a large response.
         PastState.Key old = current.getOrDefault(key, ABSENT);
         PastState.Key next = row.isDeletion() ? ABSENT : next(old, row);
         beforeRevision.putIfAbsent(key, old);
@@ -195,7 +196,7 @@ final class Rewind implements Segment.Listener {
 
     /** Returns the state at the requested point, or null if the segment does not contain it. */
     @Nullable
-    PastState found(Segment segment) {
+    PastState stateAtPoint(Segment segment) {
         if (point instanceof Point.AtRevision wanted) {
             long at = wanted.revision();
             if (at < start) {

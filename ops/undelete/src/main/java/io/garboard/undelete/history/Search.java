@@ -68,7 +68,7 @@ public final class Search {
         }
         // The last segment in the list is the oldest, and the one that starts before the requested point.
         Segment segment = segments.get(segments.size() - 1);
-        return scan(segment).found(segment);
+        return scan(segment).stateAtPoint(segment);
     }
 
     private @Nullable PastState searchDeletion() throws IOException {
@@ -132,7 +132,7 @@ public final class Search {
             reached = rewind.firstRevision();
             anchorsReached = rewind.anchorsAtStart();
         }
-        return rewind.found(segment);
+        return rewind.stateAtPoint(segment);
     }
 
     /** Scans a segment, and retries if one of kube-apiserver's five-minute compactions interrupts the scan. */

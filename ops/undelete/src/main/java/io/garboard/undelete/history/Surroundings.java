@@ -47,7 +47,8 @@ final class Surroundings implements Segment.Listener {
 
     @Override
     public void row(Row row) throws IOException {
-        ByteString key = ByteString.copyFrom(row.key().asReadOnlyByteBuffer()); // Copied, so as not to pin a large response.
+        ByteString key =
+                ByteString.copyFrom(row.key().asReadOnlyByteBuffer()); // Copied, so as not to pin a large response.
         KubernetesObject object = KubernetesObject.headOf(row.kv().getValue());
         boolean begins = object.isTerminating() ? terminating.add(key) : !terminating.remove(key) && row.isDeletion();
         boolean isLater = row.revision() > past.revision();

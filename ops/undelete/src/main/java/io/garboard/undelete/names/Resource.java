@@ -89,7 +89,7 @@ public record Resource(
 
     /** Whether the resource of a {@link KubernetesKey} needs a CustomResourceDefinition. */
     public static boolean isCustom(String resource) {
-        return resource.contains(".") && BUILT_IN.stream().noneMatch(known -> known.isCalled(resource));
+        return resource.contains(".") && BUILT_IN.stream().noneMatch(known -> known.hasName(resource));
     }
 
     /** Whether objects of this resource run containers, or may have a controller that creates other objects. */
@@ -111,7 +111,7 @@ public record Resource(
     }
 
     /** Whether kubectl accepts this lower-case name for the resource, such as {@code deployment.v1.apps}. */
-    boolean isCalled(String name) {
+    boolean hasName(String name) {
         int dot = name.indexOf('.');
         String first = dot < 0 ? name : name.substring(0, dot);
         String rest = name.substring(dot + 1);

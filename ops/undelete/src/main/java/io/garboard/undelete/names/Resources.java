@@ -56,7 +56,7 @@ public final class Resources {
     }
 
     private Resource named(String name, boolean hasNamespace) throws IOException {
-        List<Resource> found = find(resource -> resource.isCalled(name));
+        List<Resource> found = find(resource -> resource.hasName(name));
         if (found.stream().map(Resource::directory).distinct().count() > 1) {
             throw new IOException("'" + name + "' is ambiguous: use one of "
                     + found.stream()

@@ -55,15 +55,15 @@ final class ApiServerKeys {
 
     /** Whether the resource has live objects, and none of them is encrypted with the named key. */
     private boolean isAbandoned(String directory, String name) throws IOException {
-        List<String> question = List.of(directory, name);
-        if (!abandoned.containsKey(question)) {
-            abandoned.put(question, false);
+        List<String> cacheKey = List.of(directory, name);
+        if (!abandoned.containsKey(cacheKey)) {
+            abandoned.put(cacheKey, false);
             cluster.forEach(registry.directory(directory), 0, row -> {
                 boolean isOther = !keyOf(row.getValue()).equals(name);
-                abandoned.put(question, isOther);
+                abandoned.put(cacheKey, isOther);
                 return isOther;
             });
         }
-        return abandoned.getOrDefault(question, true);
+        return abandoned.getOrDefault(cacheKey, true);
     }
 }

@@ -30,7 +30,7 @@ public final class PlanWriter {
     private final Map<ByteString, Step> results = new LinkedHashMap<>();
 
     /** The keys whose planned write was skipped or failed its guard. */
-    private final Set<ByteString> lost = new HashSet<>();
+    private final Set<ByteString> notRestored = new HashSet<>();
 
     /** @param pause waits between waves of writes, so that Kubernetes' garbage collector sees each wave */
     public PlanWriter(LiveCluster cluster, Registry registry, Spool spool, long pastRevision, Runnable pause) {
@@ -50,7 +50,7 @@ public final class PlanWriter {
                 pause.run();
             }
             if (batch.steps().size() > 1
-                    && batch.steps().stream().noneMatch(this::lostOwners)
+                    && batch.steps().stream().noneMatch(this::hasNoRestoredOwner)
                     && tryWrite(batch.steps())) {
                 batch.steps().forEach(step -> results.put(step.key(), step));
             } else {
@@ -63,14 +63,14 @@ public final class PlanWriter {
         return plan.stream().map(step -> results.getOrDefault(step.key(), step)).toList();
     }
 
-    private boolean lostOwners(Step step) {
+    private boolean hasNoRestoredOwner(Step step) {
         List<ByteString> owners = step.requireWrite().owners();
-        return !owners.isEmpty() && lost.containsAll(owners);
+        return !owners.isEmpty() && notRestored.containsAll(owners);
     }
 
     private Step writeAlone(Step step) throws IOException {
-        if (lostOwners(step)) {
-            return lose(step, Action.SKIP, "its owner was not restored");
+        if (hasNoRestoredOwner(step)) {
+            return markNotRestored(step, Action.SKIP, "its owner was not restored");
         }
         if (tryWrite(List.of(step))) {
             return step;
@@ -82,22 +82,24 @@ public final class PlanWriter {
             return step;
         }
         if ((live == null ? 0 : live.getModRevision()) == step.requireWrite().liveRevision()) {
-            return lose(step, Action.BLOCKED, "its namespace, definition or owner is gone: run the command again");
+            return markNotRestored(
+                    step, Action.BLOCKED, "its namespace, definition or owner is gone: run the command again");
         }
         if (step.action() == Action.CREATE
                 && registry.parse(step.key()).resource().equals("persistentvolumeclaims")) {
-            return lose(
+            return markNotRestored(
                     step,
                     Action.BLOCKED,
                     "it was created meanwhile, with another volume: scale its workload to 0, and delete that claim");
         }
         return step.action() == Action.CREATE
-                ? lose(step, Action.KEEP, "it was created meanwhile")
-                : lose(step, Action.BLOCKED, "it has changed since the plan was made: run the command again");
+                ? markNotRestored(step, Action.KEEP, "it was created meanwhile")
+                : markNotRestored(
+                        step, Action.BLOCKED, "it has changed since the plan was made: run the command again");
     }
 
-    private Step lose(Step step, Action action, String note) {
-        lost.add(step.key());
+    private Step markNotRestored(Step step, Action action, String note) {
+        notRestored.add(step.key());
         return Step.of(step.key(), action, note);
     }
 
@@ -110,7 +112,7 @@ public final class PlanWriter {
             required.addAll(write.containers());
             // Requires only one owner, since the garbage collector keeps an object while any owner exists.
             write.owners().stream()
-                    .filter(owner -> !lost.contains(owner))
+                    .filter(owner -> !notRestored.contains(owner))
                     .findFirst()
                     .ifPresent(required::add);
             txn.addCompare(Txns.unchanged(step.key(), write.liveRevision()));

@@ -29,7 +29,7 @@ final class WriteOrder {
 
     private final Registry registry;
     private final Map<ByteString, Step> pending = new LinkedHashMap<>();
-    private final Map<ByteString, List<Step>> followers = new HashMap<>();
+    private final Map<ByteString, List<Step>> dependentsByKey = new HashMap<>();
     private final List<Batch> batches = new ArrayList<>();
 
     /**
@@ -51,15 +51,17 @@ final class WriteOrder {
     private List<Batch> order(List<Step> steps) {
         steps.stream()
                 .filter(step -> step.write() != null)
-                .sorted(Comparator.comparingInt(this::phase).thenComparingLong(WriteOrder::age))
+                .sorted(Comparator.comparingInt(this::phase).thenComparingLong(WriteOrder::sortRevision))
                 .forEachOrdered(step -> pending.put(step.key(), step));
         for (Step step : pending.values()) {
             KubernetesKey name = registry.parse(step.key());
             Step.Write write = step.requireWrite();
-            for (ByteString leader : NAMESPACE_DEFAULTS.contains(name.resource() + "/" + name.name())
+            for (ByteString parent : NAMESPACE_DEFAULTS.contains(name.resource() + "/" + name.name())
                     ? write.containers()
                     : write.owners()) {
-                followers.computeIfAbsent(leader, key -> new ArrayList<>()).add(step);
+                dependentsByKey
+                        .computeIfAbsent(parent, key -> new ArrayList<>())
+                        .add(step);
             }
         }
         // Writes in waves, because the garbage collector caches deleted UIDs. If it saw a grandchild first, it would
@@ -90,7 +92,7 @@ final class WriteOrder {
     }
 
     /** Returns the revision to sort by. An encrypted object uses its last change, which its unknown owners predate. */
-    private static long age(Step step) {
+    private static long sortRevision(Step step) {
         Step.Write write = step.requireWrite();
         return write.decoded()
                 ? write.version().createRevision()
@@ -111,7 +113,7 @@ final class WriteOrder {
         batches.add(new Batch(wave, together));
         Set<String> resources = new HashSet<>(Set.of(registry.parse(head.key()).resource()));
         long bytes = head.requireWrite().version().length();
-        List<Step> dependents = new ArrayList<>(followers.getOrDefault(head.key(), List.of()));
+        List<Step> dependents = new ArrayList<>(dependentsByKey.getOrDefault(head.key(), List.of()));
         dependents.sort(Comparator.comparingLong(step -> -step.requireWrite().rank()));
         for (Step step : dependents) {
             if (isReady(step, owned)) {

@@ -32,7 +32,7 @@ class SpoolTest {
                         .build()));
                 assertThat(spool.sizeBytes()).isLessThan(12 << 20);
             }
-            PastState past = rewind.found(null);
+            PastState past = rewind.stateAtPoint(null);
             assertThat(past.keys().values())
                     .map(key -> spool.value(key.version()))
                     .containsExactly(value(295), value(296), value(297), value(298), value(299));

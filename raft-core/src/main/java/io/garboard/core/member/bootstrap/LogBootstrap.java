@@ -36,18 +36,20 @@ public final class LogBootstrap {
     public static WalOptions options(MemberConfig config) {
         return WalOptions.DEFAULT
                 .withCacheBytes(HeapShare.of(WalOptions.DEFAULT.cacheBytes()))
-                .withForce(config.forceLog());
+                .withFsync(config.fsyncWal());
     }
 
     /** Returns the payloads of a new cluster's first entries, which are identical on every initial member. */
-    public static List<byte[]> founding(List<ClusterMember> founders) {
-        return founders.stream()
-                .map(founder -> MembershipChange.newBuilder()
+    public static List<byte[]> bootstrapEntries(List<ClusterMember> initialMembers) {
+        return initialMembers.stream()
+                .map(initialMember -> MembershipChange.newBuilder()
                         .setKind(
-                                founder.learner() ? MembershipChange.Kind.ADD_LEARNER : MembershipChange.Kind.ADD_VOTER)
-                        .setMaxLearners(founder.learner() ? founders.size() : 0)
-                        .setMemberId(founder.id())
-                        .addAllPeerUrls(founder.peerUrls())
+                                initialMember.learner()
+                                        ? MembershipChange.Kind.ADD_LEARNER
+                                        : MembershipChange.Kind.ADD_VOTER)
+                        .setMaxLearners(initialMember.learner() ? initialMembers.size() : 0)
+                        .setMemberId(initialMember.id())
+                        .addAllPeerUrls(initialMember.peerUrls())
                         .build()
                         .toByteArray())
                 .toList();
@@ -57,18 +59,23 @@ public final class LogBootstrap {
      * Creates the WAL of a restored or imported member, with its initial membership.
      *
      * @param directory must not hold a WAL
-     * @param founders must be the same on every member
+     * @param initialMembers must be the same on every member
      * @param commands the encoded commands that the restored backend has yet to apply
      */
     public static void create(
             WalEnvironment environment,
             Path directory,
             WalIdentity identity,
-            List<ClusterMember> founders,
+            List<ClusterMember> initialMembers,
             List<byte[]> commands)
             throws IOException {
         NodeLog.create(
-                environment, directory, identity, WalOptions.DEFAULT.withSmallSegments(), commands, founding(founders));
+                environment,
+                directory,
+                identity,
+                WalOptions.DEFAULT.withSmallSegments(),
+                commands,
+                bootstrapEntries(initialMembers));
     }
 
     /** Creates the WAL of a member that gets everything from its leader. */
@@ -84,22 +91,22 @@ public final class LogBootstrap {
     }
 
     /** Records a restored backend's origin, and the applied position at which the WAL of {@link #create} starts. */
-    public static void begin(StateMachineStorage engine) throws StorageException {
-        begin(engine, 0);
+    public static void initializeRestored(StateMachineStorage backend) throws StorageException {
+        initializeRestored(backend, 0);
     }
 
     /**
      * Records a restored backend's origin and applied position. The salt distinguishes origins that have the same rows
      * but different initial log entries.
      */
-    public static void begin(StateMachineStorage engine, long salt) throws StorageException {
+    public static void initializeRestored(StateMachineStorage backend, long salt) throws StorageException {
         WriteBatch batch = new WriteBatch();
-        try (ReadView view = engine.openReadView()) {
+        try (ReadView view = backend.openReadView()) {
             ClusterMembership.putOrigin(batch, RestoreDigest.of(view) ^ (salt << 1));
         }
         new AppliedPosition(NodeLog.RESTORED.index(), NodeLog.RESTORED.term()).putTo(batch);
-        DirectCommits.commit(engine, batch);
-        engine.sync();
+        DirectCommits.commit(backend, batch);
+        backend.sync();
     }
 
     /** Implements {@code --force-new-cluster}: rewrites the WAL so that this member is the only member. */

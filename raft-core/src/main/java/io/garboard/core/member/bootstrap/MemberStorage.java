@@ -1,10 +1,10 @@
 package io.garboard.core.member.bootstrap;
 
+import io.garboard.core.datadir.BackendOpener;
 import io.garboard.core.datadir.DataDir;
-import io.garboard.core.datadir.Engines;
 import io.garboard.core.datadir.Markers;
 import io.garboard.core.datadir.Name;
-import io.garboard.core.snapshot.EngineInstaller;
+import io.garboard.core.snapshot.BackendInstaller;
 import io.garboard.core.storage.LocalRows;
 import io.garboard.core.wal.WalIdentity;
 import io.garboard.spi.storage.StateMachineStorage;
@@ -20,39 +20,39 @@ public final class MemberStorage {
 
     private static final Logger LOG = LoggerFactory.getLogger(MemberStorage.class);
 
-    private final StateMachineStorage engine;
-    private final @Nullable EngineInstaller installer;
+    private final StateMachineStorage backend;
+    private final @Nullable BackendInstaller installer;
 
-    private final boolean replacesDamaged;
+    private final boolean replacesCorrupt;
     private int voters;
 
-    private MemberStorage(StateMachineStorage engine, @Nullable EngineInstaller installer) {
-        this.engine = engine;
+    private MemberStorage(StateMachineStorage backend, @Nullable BackendInstaller installer) {
+        this.backend = backend;
         this.installer = installer;
 
-        this.replacesDamaged = installer != null && installer.isRebuilding();
+        this.replacesCorrupt = installer != null && installer.isRebuilding();
     }
 
     /** Wraps a backend that is never replaced, so the member exchanges no snapshots. For one member, and tests. */
-    public static MemberStorage of(StateMachineStorage engine) {
-        return new MemberStorage(engine, null);
+    public static MemberStorage of(StateMachineStorage backend) {
+        return new MemberStorage(backend, null);
     }
 
     /** Opens the live backend. With {@code verify}, this start reads every row, and so finds corrupt ones. */
-    public static MemberStorage open(DataDir dir, Engines engines, boolean verify)
+    public static MemberStorage open(DataDir dir, BackendOpener opener, boolean verify)
             throws StorageException, IOException {
-        EngineInstaller installer = new EngineInstaller(dir, engines);
-        StateMachineStorage engine = installer.open();
+        BackendInstaller installer = new BackendInstaller(dir, opener);
+        StateMachineStorage backend = installer.open();
         try {
             if (verify || dir.has(Name.VERIFY)) {
-                LocalRows.delete(engine);
+                LocalRows.delete(backend);
                 dir.markers().set(Markers.Flag.VERIFY, false);
             }
         } catch (IOException e) {
-            engine.close();
+            backend.close();
             throw e;
         }
-        return new MemberStorage(engine, installer);
+        return new MemberStorage(backend, installer);
     }
 
     /**
@@ -76,8 +76,8 @@ public final class MemberStorage {
     }
 
     /** Returns whether this start began or resumed rebuilding a corrupt backend. Stays true after the rebuild. */
-    public boolean replacesDamaged() {
-        return replacesDamaged;
+    public boolean replacesCorrupt() {
+        return replacesCorrupt;
     }
 
     /**
@@ -85,7 +85,7 @@ public final class MemberStorage {
      * I/O error only makes that start verify every row: such an error can hit all members at once, and they must not
      * all discard their backends. Thread-safe.
      */
-    public void failed(Throwable failure) {
+    public void recordFailure(Throwable failure) {
         for (Throwable cause = failure; installer != null && cause != null; cause = cause.getCause()) {
             if (cause instanceof StorageException e && e.kind() == StorageException.Kind.CORRUPT) {
                 try {
@@ -102,7 +102,7 @@ public final class MemberStorage {
      * Makes the copies of unfinished repairs permanent after {@code --force-new-cluster}, since no peer is left to
      * supply their data.
      */
-    public void forced() throws IOException {
+    public void keepRepairCopies() throws IOException {
         if (installer != null) {
             installer.dir().markers().clearRepairs();
         }
@@ -110,7 +110,7 @@ public final class MemberStorage {
 
     /** Checks that the backend and the WAL belong together, and gives them a shared id if they have none. */
     public void bind(Markers.Wal wal, WalIdentity owner, RandomGenerator random) throws IOException, StorageException {
-        String id = WalBinding.check(engine, wal, owner, random);
+        String id = WalBinding.check(backend, wal, owner, random);
         if (installer != null) {
             installer.setWalId(id);
         }
@@ -118,15 +118,15 @@ public final class MemberStorage {
 
     /** Closes the backend. Call only if it was not passed to a member, which closes it itself. */
     public void close() throws StorageException {
-        engine.close();
+        backend.close();
     }
 
-    public StateMachineStorage engine() {
-        return engine;
+    public StateMachineStorage backend() {
+        return backend;
     }
 
     /** Returns the snapshot installer, or null if this member neither sends nor receives snapshots. */
-    public @Nullable EngineInstaller installer() {
+    public @Nullable BackendInstaller installer() {
         return installer;
     }
 }

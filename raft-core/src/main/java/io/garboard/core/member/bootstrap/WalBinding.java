@@ -29,11 +29,11 @@ public final class WalBinding {
     private WalBinding() {}
 
     /** Binds a restored backend to the directory in which its WAL will be created. The caller fsyncs the backend. */
-    public static void create(StateMachineStorage engine, Markers.Wal wal, RandomGenerator random)
+    public static void create(StateMachineStorage backend, Markers.Wal wal, RandomGenerator random)
             throws IOException, StorageException {
         String id = Long.toHexString(random.nextLong());
         wal.addId(id);
-        write(engine, id);
+        write(backend, id);
     }
 
     /**
@@ -42,13 +42,13 @@ public final class WalBinding {
      * @return the shared id
      * @throws IOException if the backend belongs to another WAL, or its WAL is missing
      */
-    static String check(StateMachineStorage engine, Markers.Wal wal, WalIdentity owner, RandomGenerator random)
+    static String check(StateMachineStorage backend, Markers.Wal wal, WalIdentity owner, RandomGenerator random)
             throws IOException, StorageException {
-        String engineId;
+        String backendId;
         long appliedIndex;
-        try (ReadView view = engine.openReadView()) {
+        try (ReadView view = backend.openReadView()) {
             byte[] row = view.get(Tables.META, LocalRows.walId());
-            engineId = row == null ? null : new String(row, US_ASCII);
+            backendId = row == null ? null : new String(row, US_ASCII);
             appliedIndex = AppliedPosition.of(view).index();
         }
         if (!WriteAheadLog.exists(wal.disk(), wal.directory())) {
@@ -57,27 +57,27 @@ public final class WalBinding {
                         + wal.directory() + ": check --wal-dir and its mount, put the WAL back, or restore the data"
                         + " directory from a backup");
             }
-            wal.clearHistory();
-        } else if (engineId != null && !wal.ids().equals(List.of(engineId))) {
+            wal.clearForNewWal();
+        } else if (backendId != null && !wal.ids().equals(List.of(backendId))) {
             throw mismatch(wal);
         }
         List<String> walIds = wal.ids();
         String id =
-                engineId != null ? engineId : walIds.isEmpty() ? Long.toHexString(random.nextLong()) : walIds.get(0);
+                backendId != null ? backendId : walIds.isEmpty() ? Long.toHexString(random.nextLong()) : walIds.get(0);
         // Add the marker even if it exists: the process that created it may have died before the fsync.
-        if (engineId == null || walIds.isEmpty()) {
+        if (backendId == null || walIds.isEmpty()) {
             wal.addId(id);
         }
-        if (engineId == null) {
-            adopt(engine, id);
+        if (backendId == null) {
+            adopt(backend, id);
         }
         wal.setOwner(owner);
         return id;
     }
 
-    private static void adopt(StateMachineStorage engine, String id) throws StorageException {
+    private static void adopt(StateMachineStorage backend, String id) throws StorageException {
         try {
-            write(engine, id);
+            write(backend, id);
         } catch (StorageException e) {
             // A full backend must still start, so that space can be freed. The next start retries the write.
             if (e.kind() != StorageException.Kind.FULL) {
@@ -86,10 +86,10 @@ public final class WalBinding {
         }
     }
 
-    private static void write(StateMachineStorage engine, String id) throws StorageException {
+    private static void write(StateMachineStorage backend, String id) throws StorageException {
         WriteBatch batch = new WriteBatch();
         batch.put(Tables.META, LocalRows.walId(), id.getBytes(US_ASCII));
-        DirectCommits.commit(engine, batch);
+        DirectCommits.commit(backend, batch);
     }
 
     static IOException mismatch(Markers.Wal wal) {

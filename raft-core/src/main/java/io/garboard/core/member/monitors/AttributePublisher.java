@@ -23,7 +23,7 @@ import java.util.function.BooleanSupplier;
  */
 public final class AttributePublisher {
 
-    private static final long HISTORY_MILLIS = 10;
+    private static final long FSYNC_POLL_MILLIS = 10;
 
     private final MemberConfig config;
     private final Proposals proposals;
@@ -53,7 +53,7 @@ public final class AttributePublisher {
         }
         if (!hasDurableHistory.getAsBoolean() && !isAlone()) {
             // The leader's first entry is not committed and fsynced here yet, so retry shortly.
-            scheduler.after(HISTORY_MILLIS, () -> {
+            scheduler.after(FSYNC_POLL_MILLIS, () -> {
                 inFlight.set(false);
                 publish();
             });

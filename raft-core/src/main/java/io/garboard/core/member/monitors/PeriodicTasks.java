@@ -16,15 +16,15 @@ import io.garboard.core.member.state.MemberSnapshots;
 import io.garboard.core.member.state.MemberState;
 import io.garboard.core.member.state.Proposals;
 import io.garboard.core.member.state.Scheduler;
-import io.garboard.core.mvcc.AnswerBudget;
 import io.garboard.core.mvcc.MvccStore;
+import io.garboard.core.mvcc.ResponseBudget;
 import io.garboard.core.mvcc.Result;
 import io.garboard.core.node.Leadership;
 import io.garboard.core.service.CopyMark;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.ResponseCallback;
+import io.garboard.core.storage.BackendScrub;
 import io.garboard.core.storage.BufferedStorage;
-import io.garboard.core.storage.EngineScrub;
 import io.garboard.core.storage.UncheckedBackendFailure;
 import io.garboard.etcd.mvcc.KeyValue;
 import io.garboard.etcd.rpc.CompactionRequest;
@@ -88,7 +88,7 @@ public final class PeriodicTasks {
             VersionMonitor versions,
             MemberSnapshots snapshots,
             CorruptionMonitor corruption,
-            EngineScrub scrub) {
+            BackendScrub scrub) {
         scheduler.every(Lessor.TICK.toMillis(), this::tickLeases);
         scheduler.every(MemberSpace.TICK_MILLIS, space::tick);
         scheduler.every(SYNC_MILLIS, this::sync);
@@ -97,7 +97,7 @@ public final class PeriodicTasks {
         scheduler.every(VERSION_MILLIS, versions::check);
         scheduler.every(TOKENS_MILLIS, tokens::expire);
         scheduler.every(MemberSnapshots.TICK_MILLIS, snapshots::tick);
-        scheduler.every(EngineScrub.TICK_MILLIS, scrub::tick);
+        scheduler.every(BackendScrub.TICK_MILLIS, scrub::tick);
         every(config.cluster().corruptCheckInterval(), corruption::checkPeriodically);
         every(config.cluster().compactHashCheckInterval(), corruption::checkCompactions);
     }
@@ -114,7 +114,7 @@ public final class PeriodicTasks {
             return;
         }
         List<Long> expired = lessor.expired(Lessor.EXPIRED_PER_TICK_MAX);
-        if (!expired.isEmpty() && isCopy()) {
+        if (!expired.isEmpty() && isMigrationCopy()) {
             warnOfCopy();
             lessor.renewAll();
             return;
@@ -155,10 +155,10 @@ public final class PeriodicTasks {
      * Returns whether this cluster is the copy in a live migration, whose source cluster expires the leases. Also
      * returns true on a read error, so that no lease expires by mistake.
      */
-    private boolean isCopy() {
+    private boolean isMigrationCopy() {
         RangeRequest request = RangeRequest.newBuilder().setKey(CopyMark.KEY).build();
         try {
-            Result<RangeResponse> mark = store.range(request, headers, null, AnswerBudget.ofNobody());
+            Result<RangeResponse> mark = store.range(request, headers, null, ResponseBudget.ofUnusedResponse());
             for (ByteString row : mark.value().getKvsList()) {
                 long own = headers.header(0).getClusterId();
                 return !KeyValue.parseFrom(row).getValue().equals(CopyMark.valueOf(own));

@@ -25,10 +25,10 @@ import java.util.concurrent.TimeUnit;
  */
 public final class CommitMonitor {
 
-    private static final int PATIENCE_ELECTIONS = 5;
+    private static final int STALL_ELECTION_TIMEOUTS = 5;
 
     /** The shortest stall that triggers a poll. It is longer than a slow link takes to report its progress. */
-    private static final long PATIENCE_MILLIS_MIN = 5_000;
+    private static final long STALL_MILLIS_MIN = 5_000;
 
     private final RaftNode node;
     private final NodeConfig config;
@@ -60,7 +60,7 @@ public final class CommitMonitor {
                 || isSending(status)) {
             progressNanos = scheduler.nanoTime();
         } else if (TimeUnit.NANOSECONDS.toMillis(scheduler.nanoTime() - progressNanos)
-                >= Math.max(PATIENCE_MILLIS_MIN, PATIENCE_ELECTIONS * config.electionMillis())) {
+                >= Math.max(STALL_MILLIS_MIN, STALL_ELECTION_TIMEOUTS * config.electionMillis())) {
             progressNanos = scheduler.nanoTime();
             askVoters(status);
         }

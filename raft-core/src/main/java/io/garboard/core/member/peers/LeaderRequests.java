@@ -27,7 +27,7 @@ import java.util.function.Function;
 public final class LeaderRequests implements AutoCloseable {
 
     /** The retry delay, which avoids spinning on an unreachable leader. */
-    private static final long PAUSE_MILLIS = 50;
+    private static final long RETRY_DELAY_MILLIS = 50;
 
     private static final long RENEWAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -35,19 +35,19 @@ public final class LeaderRequests implements AutoCloseable {
      * An operation for the leader.
      *
      * @param request sent to a remote leader
-     * @param answer decodes a successful response
-     * @param here executes the operation if this member leads
+     * @param pending decodes a successful response
+     * @param local executes the operation if this member leads
      * @param finalErrors errors from a remote leader that are not retried
      */
     public record Call<T>(
             PeerRequest request,
-            Function<PeerResponse, T> answer,
-            Consumer<Attempt<T>> here,
+            Function<PeerResponse, T> response,
+            Consumer<Attempt<T>> local,
             Set<EtcdError> finalErrors) {
 
         /** A call that is retried on every error from a remote leader. */
-        public Call(PeerRequest request, Function<PeerResponse, T> answer, Consumer<Attempt<T>> here) {
-            this(request, answer, here, Set.of());
+        public Call(PeerRequest request, Function<PeerResponse, T> response, Consumer<Attempt<T>> local) {
+            this(request, response, local, Set.of());
         }
     }
 
@@ -79,11 +79,11 @@ public final class LeaderRequests implements AutoCloseable {
      * Resends requests that went to a former leader, and lease renewals without a response for a second. Waiting for
      * their timeout could let a lease expire.
      */
-    public void retryUnanswered() {
+    public void retryOverdue() {
         if (!open.isEmpty()) {
             open.stream()
                     .sorted(Comparator.comparingLong((Attempt<?> attempt) -> attempt.number))
-                    .forEach(Attempt::retryIfUnanswered);
+                    .forEach(Attempt::retryIfOverdue);
         }
     }
 
@@ -108,7 +108,7 @@ public final class LeaderRequests implements AutoCloseable {
             this.callback = callback;
         }
 
-        private void retryIfUnanswered() {
+        private void retryIfOverdue() {
             long asked = askedId;
             boolean overdue = call.request().hasLeaseRenew() && scheduler.nanoTime() - askedNanos >= RENEWAL_NANOS;
             if (asked != 0 && (overdue || asked != node.leadership().leaderId())) {
@@ -128,9 +128,9 @@ public final class LeaderRequests implements AutoCloseable {
             } else if (leftMillis <= 0) {
                 fail(leadership.leaderId() == 0 ? EtcdError.NO_LEADER : EtcdError.TIMEOUT);
             } else if (leadership.leaderId() == 0) {
-                again();
+                retry();
             } else if (leadership.isLeader()) {
-                call.here().accept(this);
+                call.local().accept(this);
             } else {
                 askedNanos = scheduler.nanoTime();
                 askedId = leadership.leaderId();
@@ -139,28 +139,28 @@ public final class LeaderRequests implements AutoCloseable {
         }
 
         /** Retries after a delay. */
-        public void again() {
+        public void retry() {
             askedId = 0;
-            scheduler.after(PAUSE_MILLIS, this::begin);
+            scheduler.after(RETRY_DELAY_MILLIS, this::begin);
         }
 
         @Override
-        public void answer(PeerResponse response) {
+        public void pending(PeerResponse response) {
             if (!response.hasError()) {
-                succeed(call.answer().apply(response));
+                succeed(call.response().apply(response));
                 return;
             }
             EtcdError error = PeerResponses.error(response.getError());
             if (error != null && call.finalErrors().contains(error)) {
                 fail(error);
             } else {
-                again();
+                retry();
             }
         }
 
         @Override
         public void fail(PeerFailure failure) {
-            again();
+            retry();
         }
 
         @Override

@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
  * slow disk polls too, and excludes successors that reach fewer members. So transfers for a link and for a disk never
  * undo each other.
  *
- * <p>{@link #check} is confined to the scheduler; {@link #answer} is thread-safe.
+ * <p>{@link #check} is confined to the scheduler; {@link #respond} is thread-safe.
  */
 public final class LinkMonitor {
 
@@ -108,8 +108,8 @@ public final class LinkMonitor {
      */
     private static List<Long> reachingFewer(Map<Long, PeerResponse> responses) {
         return responses.entrySet().stream()
-                .filter(answer ->
-                        !answer.getValue().getReach().getMemberIdsList().containsAll(responses.keySet()))
+                .filter(respond ->
+                        !respond.getValue().getReach().getMemberIdsList().containsAll(responses.keySet()))
                 .map(Map.Entry::getKey)
                 .toList();
     }
@@ -149,9 +149,9 @@ public final class LinkMonitor {
         }
     }
 
-    public void answer(long fromMemberId, PeerReachRequest request, PeerCallback callback) {
+    public void respond(long fromMemberId, PeerReachRequest request, PeerCallback callback) {
         if (node.isWalStalled() || node.pauses() < 0 || network.activeSinceNanos(fromMemberId) == 0) {
-            callback.answer(PeerResponses.refused(EtcdError.NOT_CAPABLE));
+            callback.pending(PeerResponses.refused(EtcdError.NOT_CAPABLE));
             return;
         }
         PeerPoll.ask(
@@ -168,7 +168,7 @@ public final class LinkMonitor {
                     if (node.unavailability().isEmpty()) {
                         reached.addMemberIds(config.memberId());
                     }
-                    callback.answer(PeerResponse.newBuilder().setReach(reached).build());
+                    callback.pending(PeerResponse.newBuilder().setReach(reached).build());
                 });
     }
 

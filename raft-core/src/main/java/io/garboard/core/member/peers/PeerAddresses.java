@@ -38,7 +38,7 @@ public final class PeerAddresses {
         this.network = network;
         this.cluster = cluster;
         this.memberId = memberId;
-        this.introduced = new ArrayList<>(settings.founders());
+        this.introduced = new ArrayList<>(settings.initialMembers());
         this.introduced.addAll(settings.remotes());
     }
 
@@ -59,7 +59,7 @@ public final class PeerAddresses {
         if (!others.equals(published)) {
             published = others;
             if (open) {
-                network.members(others);
+                network.setPeers(others);
             }
         }
     }
@@ -108,6 +108,6 @@ public final class PeerAddresses {
     /** Starts passing addresses to the network, which must be running. */
     public synchronized void open() {
         open = true;
-        network.members(published);
+        network.setPeers(published);
     }
 }

@@ -25,10 +25,10 @@ public final class PeerPoll {
 
     private final Map<Long, PeerResponse> responses = new HashMap<>();
     private final Consumer<Map<Long, PeerResponse>> done;
-    private int missing;
+    private int outstanding;
 
     private PeerPoll(int asked, Consumer<Map<Long, PeerResponse>> done) {
-        this.missing = asked;
+        this.outstanding = asked;
         this.done = done;
     }
 
@@ -47,7 +47,7 @@ public final class PeerPoll {
         for (ClusterMember member : members) {
             network.call(member.id(), request, timeoutMillis, new PeerCallback() {
                 @Override
-                public void answer(PeerResponse response) {
+                public void pending(PeerResponse response) {
                     poll.complete(member.id(), response.hasError() ? null : response);
                 }
 
@@ -69,7 +69,7 @@ public final class PeerPoll {
                 .build();
         ask(network, others, request, STATUS_MILLIS, responses -> {
             Map<Long, StatusResponse> statuses = new HashMap<>();
-            responses.forEach((id, answer) -> statuses.put(id, answer.getStatus()));
+            responses.forEach((id, response) -> statuses.put(id, response.getStatus()));
             done.accept(statuses);
         });
     }
@@ -88,7 +88,7 @@ public final class PeerPoll {
                 .build();
         ask(network, others, request, STATUS_MILLIS, responses -> {
             Map<Long, MemberReport> all = new HashMap<>(Map.of(self, report(own.getVersion())));
-            responses.forEach((id, answer) -> all.put(id, report(answer.getVersion())));
+            responses.forEach((id, response) -> all.put(id, report(response.getVersion())));
             done.accept(all);
         });
     }
@@ -106,7 +106,7 @@ public final class PeerPoll {
             if (response != null) {
                 responses.put(memberId, response);
             }
-            if (--missing > 0) {
+            if (--outstanding > 0) {
                 return;
             }
         }

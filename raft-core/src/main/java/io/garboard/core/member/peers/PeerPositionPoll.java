@@ -1,7 +1,7 @@
 package io.garboard.core.member.peers;
 
 import io.garboard.core.cluster.ClusterMember;
-import io.garboard.core.membership.HistoryOrigin;
+import io.garboard.core.membership.ClusterOrigin;
 import io.garboard.core.node.PeerPositions;
 import io.garboard.core.peer.PeerDirectory;
 import io.garboard.core.peer.PeerDirectory.RemoteCluster;
@@ -24,7 +24,7 @@ import java.util.Set;
  * @param known the members as of {@code appliedIndex}; superseded by the list of a peer that has applied more
  */
 public record PeerPositionPoll(
-        PeerDirectory directory, WalIdentity self, HistoryOrigin origin, List<ClusterMember> known, long appliedIndex)
+        PeerDirectory directory, WalIdentity self, ClusterOrigin origin, List<ClusterMember> known, long appliedIndex)
         implements PeerPositions {
 
     private static final long TIMEOUT_MILLIS = 5_000;

@@ -108,7 +108,7 @@ public final class Compactions {
         for (long memberId : others) {
             network.call(memberId, request, waitMillis, new PeerCallback() {
                 @Override
-                public void answer(PeerResponse response) {
+                public void pending(PeerResponse response) {
                     responded.accept(response.getSaveChanges().getWriter());
                 }
 

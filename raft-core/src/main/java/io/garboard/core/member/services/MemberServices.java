@@ -58,7 +58,7 @@ public final class MemberServices {
                         <= state.members().commandFormat(),
                 state.authorization());
         reads = new ReadThreads(
-                environment.threads(), config.readThreads(), state.answers(), environment.nanoClock(), faults);
+                environment.threads(), config.readThreads(), state.responses(), environment.nanoClock(), faults);
         space = new MemberSpace(config, environment, state, node, proposals, scheduler);
         clientSnapshots = new ClientSnapshots(environment.threads(), state.storage(), faults);
         leaderRequests = new LeaderRequests(node, network, scheduler, config.requestMillis());
@@ -98,7 +98,7 @@ public final class MemberServices {
     public void checkPeers() {
         links.check();
         commits.check();
-        leaderRequests.retryUnanswered();
+        leaderRequests.retryOverdue();
     }
 
     public Compactions compactions() {

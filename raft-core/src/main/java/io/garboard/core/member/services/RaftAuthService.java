@@ -98,7 +98,7 @@ final class RaftAuthService implements AuthService {
 
     @Override
     public void awaitToken(RequestContext context, Runnable next) {
-        if (!authorization.isAhead(context, proposals.node().appliedIndex())) {
+        if (!authorization.isTokenAhead(context, proposals.node().appliedIndex())) {
             next.run();
             return;
         }

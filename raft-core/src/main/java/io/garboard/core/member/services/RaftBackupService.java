@@ -80,6 +80,6 @@ final class RaftBackupService implements BackupService {
 
     @Override
     public void hashKv(ResponseCallback<HashKVResponse> callback) {
-        maintenance.comparableHash(0, callback.map(maintenance::answer));
+        maintenance.comparableHash(0, callback.map(maintenance::toResponse));
     }
 }

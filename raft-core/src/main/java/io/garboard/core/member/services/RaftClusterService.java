@@ -50,7 +50,7 @@ import org.jspecify.annotations.Nullable;
 public final class RaftClusterService implements ClusterService {
 
     /** The fraction of the leader's log that a learner must have to be promoted. */
-    private static final double READY = 0.9;
+    private static final double LEARNER_READY_FRACTION = 0.9;
 
     /** Promotion errors from the leader that are not retried. */
     private static final Set<EtcdError> NON_RETRYABLE = Set.of(
@@ -90,7 +90,7 @@ public final class RaftClusterService implements ClusterService {
     @Override
     public void memberList(
             RequestContext context, MemberListRequest request, ResponseCallback<MemberListResponse> callback) {
-        EtcdError refusal = authorization.refusesStranger(context);
+        EtcdError refusal = authorization.refusesAnonymous(context);
         if (refusal != null) {
             callback.fail(refusal);
         } else if (request.getLinearizable()) {
@@ -196,7 +196,7 @@ public final class RaftClusterService implements ClusterService {
                                 .setMemberPromote(
                                         PeerMemberPromoteRequest.newBuilder().setId(id))
                                 .build(),
-                        answer -> PeerResponses.members(answer.getMembers()),
+                        response -> PeerResponses.members(response.getMembers()),
                         attempt -> promote(context, id, attempt),
                         NON_RETRYABLE),
                 callback.map(after -> MemberPromoteResponse.newBuilder()
@@ -228,7 +228,9 @@ public final class RaftClusterService implements ClusterService {
         }
         for (MemberProgress progress : status.progress()) {
             if (progress.memberId() == memberId) {
-                return progress.matchIndex() < READY * status.lastIndex() ? EtcdError.LEARNER_NOT_READY : null;
+                return progress.matchIndex() < LEARNER_READY_FRACTION * status.lastIndex()
+                        ? EtcdError.LEARNER_NOT_READY
+                        : null;
             }
         }
         // A learner that was just added may be missing, because the status is up to a heartbeat old.

@@ -137,7 +137,7 @@ public final class RaftEncryptionService implements EncryptionService {
     }
 
     @Override
-    public void ask(Consumer<List<MemberAnswer>> done) {
+    public void ask(Consumer<List<MemberResponse>> done) {
         List<ClusterMember> all = state.members().members();
         List<ClusterMember> others =
                 all.stream().filter(member -> member.id() != memberId).toList();
@@ -150,17 +150,17 @@ public final class RaftEncryptionService implements EncryptionService {
                         all.stream().map(member -> statusOf(member, responses)).toList()));
     }
 
-    private MemberAnswer statusOf(ClusterMember member, Map<Long, PeerResponse> responses) {
+    private MemberResponse statusOf(ClusterMember member, Map<Long, PeerResponse> responses) {
         if (member.id() == memberId) {
-            return new MemberAnswer(member, true, ownAnswer());
+            return new MemberResponse(member, true, localStatus());
         }
         PeerResponse response = responses.get(member.id());
-        return new MemberAnswer(
+        return new MemberResponse(
                 member, false, response != null && response.hasEncryption() ? response.getEncryption() : null);
     }
 
     /** Returns this member's encryption status, or null during startup, until {@link #describe} is called. */
-    public @Nullable PeerEncryptionResponse ownAnswer() {
+    public @Nullable PeerEncryptionResponse localStatus() {
         Supplier<PeerEncryptionResponse> own = ownStatus;
         if (own == null) {
             return null;

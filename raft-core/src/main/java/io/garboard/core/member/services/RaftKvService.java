@@ -9,7 +9,7 @@ import io.garboard.core.member.state.MemberState;
 import io.garboard.core.member.state.Proposals;
 import io.garboard.core.member.state.RequestTimer;
 import io.garboard.core.mvcc.MvccStore;
-import io.garboard.core.row.AnswerBuffer;
+import io.garboard.core.row.ResponseBuffer;
 import io.garboard.core.service.KvService;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.ResponseCallback;
@@ -59,7 +59,7 @@ final class RaftKvService implements KvService {
     public void range(
             RequestContext context,
             RangeRequest request,
-            AnswerBuffer buffer,
+            ResponseBuffer buffer,
             ResponseCallback<RangeResponse> callback) {
         startRange(context, request, buffer, callback);
     }
@@ -67,7 +67,7 @@ final class RaftKvService implements KvService {
     private void startRange(
             RequestContext context,
             RangeRequest request,
-            @Nullable AnswerBuffer buffer,
+            @Nullable ResponseBuffer buffer,
             ResponseCallback<RangeResponse> untimed) {
         ResponseCallback<RangeResponse> callback = timer.start("Range", untimed);
         if (request.getSerializable()) {
@@ -81,11 +81,11 @@ final class RaftKvService implements KvService {
     private void readRange(
             RequestContext context,
             RangeRequest request,
-            @Nullable AnswerBuffer buffer,
+            @Nullable ResponseBuffer buffer,
             ResponseCallback<RangeResponse> callback) {
         context.executing(timer.nanoClock().getAsLong());
         boolean isLong = !store.isSmall(request);
-        AnswerBuffer rows = isLong ? buffer : null;
+        ResponseBuffer rows = isLong ? buffer : null;
         ResponseCallback<RangeResponse> onResult =
                 isLong || buffer == null ? callback : new RetryWithBuffer(context, request, buffer, callback);
         read(context, isLong, request, rows, onResult);
@@ -95,7 +95,7 @@ final class RaftKvService implements KvService {
             RequestContext context,
             boolean isLong,
             RangeRequest request,
-            @Nullable AnswerBuffer rows,
+            @Nullable ResponseBuffer rows,
             ResponseCallback<RangeResponse> callback) {
         reads.read(
                 context,
@@ -112,13 +112,13 @@ final class RaftKvService implements KvService {
 
         private final RequestContext context;
         private final RangeRequest request;
-        private final AnswerBuffer buffer;
+        private final ResponseBuffer buffer;
         private final ResponseCallback<RangeResponse> callback;
 
         RetryWithBuffer(
                 RequestContext context,
                 RangeRequest request,
-                AnswerBuffer buffer,
+                ResponseBuffer buffer,
                 ResponseCallback<RangeResponse> callback) {
             this.context = context;
             this.request = request;

@@ -68,7 +68,7 @@ public final class RaftLeaseService implements LeaseService {
     @Override
     public void grant(
             RequestContext context, LeaseGrantRequest request, ResponseCallback<LeaseGrantResponse> callback) {
-        if (refuses(authorization.refusesStranger(context), callback)) {
+        if (refuses(authorization.refusesAnonymous(context), callback)) {
             return;
         }
         LeaseGrantRequest granted = request.toBuilder()
@@ -81,7 +81,7 @@ public final class RaftLeaseService implements LeaseService {
     @Override
     public void revoke(
             RequestContext context, LeaseRevokeRequest request, ResponseCallback<LeaseRevokeResponse> callback) {
-        if (!refuses(authorization.refusesStranger(context), callback)) {
+        if (!refuses(authorization.refusesAnonymous(context), callback)) {
             proposals.propose(
                     context, Command.newBuilder().setLeaseRevoke(request).build(), callback);
         }
@@ -113,14 +113,14 @@ public final class RaftLeaseService implements LeaseService {
                 new LeaderRequests.Call<>(
                         peerRequest,
                         peerResponse -> peerResponse.getLeaseRenew().getTtlSeconds(),
-                        attempt -> renew(request.getID(), attempt, attempt::again)),
+                        attempt -> renew(request.getID(), attempt, attempt::retry)),
                 callback.map(ttlSeconds -> response.setTTL(ttlSeconds).build()));
     }
 
     /** Returns the check for a renewal, which needs write permission on the lease's keys, as it keeps them alive. */
     private static Authorization.Check renewal(long leaseId) {
         return rights -> {
-            EtcdError refusal = rights.anybody();
+            EtcdError refusal = rights.authenticated();
             return refusal == null ? rights.writeKeysOf(leaseId) : refusal;
         };
     }
@@ -154,7 +154,7 @@ public final class RaftLeaseService implements LeaseService {
 
     /** A checkpoint that the renewal invalidated must be cleared through the log before the response is sent. */
     private void respond(long leaseId, Renewal renewal, ResponseCallback<Long> callback) {
-        if (!renewal.checkpointVoid()) {
+        if (!renewal.checkpointObsolete()) {
             callback.succeed(renewal.ttlSeconds());
             return;
         }
@@ -171,7 +171,7 @@ public final class RaftLeaseService implements LeaseService {
             RequestContext context,
             LeaseTimeToLiveRequest request,
             ResponseCallback<LeaseTimeToLiveResponse> callback) {
-        if (refuses(authorization.refusesStranger(context), callback)) {
+        if (refuses(authorization.refusesAnonymous(context), callback)) {
             return;
         }
         PeerLeaseTimeToLiveRequest peerRequest = PeerLeaseTimeToLiveRequest.newBuilder()
@@ -270,7 +270,7 @@ public final class RaftLeaseService implements LeaseService {
 
     /** As in etcd, listing leases requires read permission on all of their keys. */
     private static @Nullable EtcdError list(CallerRights rights, List<Long> ids) {
-        EtcdError refusal = rights.anybody();
+        EtcdError refusal = rights.authenticated();
         for (int i = 0; i < ids.size() && refusal == null; i++) {
             refusal = rights.readKeysOf(ids.get(i));
         }

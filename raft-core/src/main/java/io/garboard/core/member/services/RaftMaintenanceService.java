@@ -91,7 +91,7 @@ public final class RaftMaintenanceService implements MaintenanceService {
     public void alarm(RequestContext context, AlarmRequest request, ResponseCallback<AlarmResponse> callback) {
         boolean reads = request.getAction() == AlarmRequest.AlarmAction.GET;
         if (permits(
-                reads ? authorization.refusesStranger(context) : authorization.refusesAdministration(context),
+                reads ? authorization.refusesAnonymous(context) : authorization.refusesAdministration(context),
                 callback)) {
             proposals.propose(context, Command.newBuilder().setAlarm(request).build(), callback);
         }
@@ -99,7 +99,7 @@ public final class RaftMaintenanceService implements MaintenanceService {
 
     @Override
     public void status(RequestContext context, StatusRequest request, ResponseCallback<StatusResponse> callback) {
-        if (!permits(authorization.refusesStranger(context), callback)) {
+        if (!permits(authorization.refusesAnonymous(context), callback)) {
             return;
         }
         StorageSize size;
@@ -247,11 +247,11 @@ public final class RaftMaintenanceService implements MaintenanceService {
     @Override
     public void hashKv(RequestContext context, HashKVRequest request, ResponseCallback<HashKVResponse> callback) {
         if (permits(authorization.refusesAdministration(context), callback)) {
-            reads.read(context, true, budget -> store.hashKv(request.getRevision()), callback.map(this::answer));
+            reads.read(context, true, budget -> store.hashKv(request.getRevision()), callback.map(this::toResponse));
         }
     }
 
-    HashKVResponse answer(KvHash hash) {
+    HashKVResponse toResponse(KvHash hash) {
         return HashKVResponse.newBuilder()
                 .setHeader(header())
                 .setHash(hash.hash())

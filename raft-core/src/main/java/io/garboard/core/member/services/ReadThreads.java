@@ -1,7 +1,7 @@
 package io.garboard.core.member.services;
 
 import io.garboard.core.error.EtcdError;
-import io.garboard.core.mvcc.AnswerBudget;
+import io.garboard.core.mvcc.ResponseBudget;
 import io.garboard.core.mvcc.Result;
 import io.garboard.core.node.FaultHandler;
 import io.garboard.core.service.Caller;
@@ -22,13 +22,13 @@ import org.slf4j.LoggerFactory;
 /**
  * Runs short reads inline unless they tend to wait for the disk, and long ones on a pool that serves callers
  * round-robin. A full queue rejects a read with {@code too many requests}. A client with too many unsent responses
- * waits until there is {@link io.garboard.core.service.AnswerRoom room}. Thread-safe.
+ * waits until there is {@link io.garboard.core.service.ResponseRoom room}. Thread-safe.
  */
 final class ReadThreads implements AutoCloseable {
 
     /** A read that builds its response within a memory budget. */
     interface Read<T> {
-        Result<T> execute(AnswerBudget budget) throws StorageException;
+        Result<T> execute(ResponseBudget budget) throws StorageException;
     }
 
     /** A queued read: either it runs or its callback is failed, never both. */
@@ -50,7 +50,7 @@ final class ReadThreads implements AutoCloseable {
     private final Worker worker;
 
     private final FairQueue<Caller, Waiting> queue = new FairQueue<>(QUEUED_PER_CALLER_MAX, QUEUED_MAX);
-    private final AnswerBudget.Pool budgets;
+    private final ResponseBudget.Pool budgets;
     private final FaultHandler faults;
     private final LongSupplier nanoClock;
     private final Worker shortReads;
@@ -59,7 +59,11 @@ final class ReadThreads implements AutoCloseable {
     private volatile int slowShare;
 
     ReadThreads(
-            MemberThreads threads, int count, AnswerBudget.Pool budgets, LongSupplier nanoClock, FaultHandler faults) {
+            MemberThreads threads,
+            int count,
+            ResponseBudget.Pool budgets,
+            LongSupplier nanoClock,
+            FaultHandler faults) {
         this.nanoClock = nanoClock;
         this.shortReads = threads.worker("short-read", SHORT_THREADS, QUEUED_MAX);
         this.worker = threads.worker("read", count, QUEUED_MAX);
@@ -89,7 +93,7 @@ final class ReadThreads implements AutoCloseable {
         }
     }
 
-    private <T> Result<T> timed(Read<T> read, AnswerBudget budget) throws StorageException {
+    private <T> Result<T> timed(Read<T> read, ResponseBudget budget) throws StorageException {
         long startNanos = nanoClock.getAsLong();
         Result<T> result = read.execute(budget);
         int before = slowShare;
@@ -104,7 +108,7 @@ final class ReadThreads implements AutoCloseable {
         if (context.isEnded()) {
             callback.fail(EtcdError.REQUEST_CANCELED);
         } else if (context.room().isFree(isLong, () -> read(context, isLong, read, callback))) {
-            answer(isLong ? read : budget -> timed(read, budget), callback);
+            readAndRespond(isLong ? read : budget -> timed(read, budget), callback);
         }
     }
 
@@ -133,8 +137,8 @@ final class ReadThreads implements AutoCloseable {
     }
 
     /** Reads and responds on the calling thread. */
-    <T> void answer(Read<T> read, ResponseCallback<T> callback) {
-        AnswerBudget budget = AnswerBudget.ofReader(budgets);
+    <T> void readAndRespond(Read<T> read, ResponseCallback<T> callback) {
+        ResponseBudget budget = ResponseBudget.ofReader(budgets);
         try {
             Result<T> result = read.execute(budget);
             EtcdError error = result.error();

@@ -50,7 +50,7 @@ final class ReconfigurationChecks {
         if (!learner && !QuorumRules.mayAddVoter(voters)) {
             return EtcdError.NOT_ENOUGH_STARTED_MEMBERS;
         }
-        return QuorumRules.mayAddBeside(voters.size(), healthy(voters)) ? null : EtcdError.UNHEALTHY;
+        return QuorumRules.hasHealthyQuorumAfterAdd(voters.size(), healthy(voters)) ? null : EtcdError.UNHEALTHY;
     }
 
     @Nullable

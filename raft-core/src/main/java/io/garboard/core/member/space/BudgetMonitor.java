@@ -179,7 +179,7 @@ final class BudgetMonitor {
         for (WriteRefusal refusal : refusals) {
             if (!logged.contains(refusal)) {
                 String action =
-                        refusal.namesNobody() ? "Raise" : "Stop its writer and delete what is not needed, or raise";
+                        refusal.hasNoOffender() ? "Raise" : "Stop its writer and delete what is not needed, or raise";
                 LOG.warn(
                         "{}. {} {}: usedBytes={} limitBytes={}",
                         refusal.text(),

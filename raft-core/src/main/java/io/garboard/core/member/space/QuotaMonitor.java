@@ -120,7 +120,7 @@ public final class QuotaMonitor implements BudgetMonitor.Meter {
     /** Raises the NOSPACE alarm. Fails the callback with NO_SPACE if no reserve above the quota is available. */
     void raise(ResponseCallback<Boolean> callback) {
         boolean hasReserve = config.reservePercent() > 0;
-        if (hasReserve && isAgreed()) {
+        if (hasReserve && clusterSupportsReserve()) {
             raise.request(callback);
             return;
         }
@@ -138,7 +138,7 @@ public final class QuotaMonitor implements BudgetMonitor.Meter {
         callback.fail(EtcdError.NO_SPACE);
     }
 
-    private boolean isAgreed() {
+    private boolean clusterSupportsReserve() {
         return state.members().commandFormat() >= CommandFormat.FOURTH;
     }
 
@@ -173,7 +173,7 @@ public final class QuotaMonitor implements BudgetMonitor.Meter {
             lastHighNanos = nowNanos;
         }
         Leadership leadership = proposals.node().leadership();
-        if (!leadership.isLeader() || !isAgreed()) {
+        if (!leadership.isLeader() || !clusterSupportsReserve()) {
             return;
         }
         QuotaAlarm alarm = state.quotas().alarm();

@@ -41,13 +41,13 @@ import org.jspecify.annotations.Nullable;
 public final class WriteAdmission {
 
     /** The size limit for a vital write, such as a Lease renewal, to be proposed ahead of queued commands. */
-    private static final long URGENT_BYTES_MAX = 256 << 10;
+    private static final long VITAL_BYTES_MAX = 256 << 10;
 
     /**
      * The limit on the in-flight bytes of one control plane's vital writes that get priority: about 2,000 Kubernetes
      * Lease renewals. Further ones queue like ordinary writes.
      */
-    private static final long URGENT_IN_FLIGHT_BYTES_MAX = 2 << 20;
+    private static final long VITAL_IN_FLIGHT_BYTES_MAX = 2 << 20;
 
     private static final long SMALL_BACKLOG_BYTES = 1 << 20;
 
@@ -56,7 +56,7 @@ public final class WriteAdmission {
     private final MemoryLimit memory;
     private final Budgets budgets;
     private final KubernetesPrefixes kubernetes;
-    private final SharedTask collection;
+    private final SharedTask garbageCollection;
     private final QuotaStore quotas;
     private final MvccStore store;
     private final Authorization authorization;
@@ -72,7 +72,7 @@ public final class WriteAdmission {
     private final AtomicLong heapInFlight = new AtomicLong();
 
     /** The in-flight bytes of prioritized writes, by Kubernetes control plane. */
-    private final Map<String, Long> urgentInFlight = new ConcurrentHashMap<>();
+    private final Map<String, Long> vitalInFlight = new ConcurrentHashMap<>();
     /** Waiting writes, which fit only if the in-flight writes take less space than estimated. */
     private final Queue<Write<?>> parked = new ConcurrentLinkedQueue<>();
 
@@ -86,7 +86,7 @@ public final class WriteAdmission {
             Executor worker) {
         this.kubernetes = kubernetes;
         this.budgets = budgets;
-        this.collection = new SharedTask(worker, done -> {
+        this.garbageCollection = new SharedTask(worker, done -> {
             HeapRoom.collect();
             done.succeed(ResponseHeader.getDefaultInstance());
         });
@@ -121,7 +121,7 @@ public final class WriteAdmission {
         } else if (HeapRoom.has(deletionBytes)) {
             decision.succeed(true);
         } else {
-            collection.request(decision.map(collected -> HeapRoom.has(deletionBytes)));
+            garbageCollection.request(decision.map(collected -> HeapRoom.has(deletionBytes)));
         }
     }
 
@@ -161,7 +161,7 @@ public final class WriteAdmission {
         /** The Kubernetes control plane of a small vital write, such as a Lease renewal; null for other writes. */
         private final @Nullable String controlPlane;
 
-        private boolean urgent;
+        private boolean vital;
         private final ResponseCallback<T> callback;
         /** Whether this member has applied everything that was acknowledged before the write arrived. */
         private boolean caughtUp;
@@ -170,7 +170,7 @@ public final class WriteAdmission {
             this.context = context;
             this.command = command;
             this.cost = cost;
-            this.controlPlane = cost.storageBytes() <= URGENT_BYTES_MAX && Admission.isHeartbeat(command, kubernetes)
+            this.controlPlane = cost.storageBytes() <= VITAL_BYTES_MAX && Admission.isVitalWrite(command, kubernetes)
                     ? Admission.controlPlaneOf(command, kubernetes)
                     : null;
             this.callback = callback;
@@ -210,11 +210,11 @@ public final class WriteAdmission {
                 refuseOnceCaughtUp();
                 return;
             }
-            long urgentBytes = controlPlane == null
+            long vitalBytes = controlPlane == null
                     ? Long.MAX_VALUE
-                    : urgentInFlight.getOrDefault(controlPlane, 0L) + cost.storageBytes();
-            urgent = urgentBytes <= URGENT_IN_FLIGHT_BYTES_MAX;
-            if (!urgent
+                    : vitalInFlight.getOrDefault(controlPlane, 0L) + cost.storageBytes();
+            vital = vitalBytes <= VITAL_IN_FLIGHT_BYTES_MAX;
+            if (!vital
                     && storageAhead > SMALL_BACKLOG_BYTES
                     && cost.storageBytes() + HeapBudget.REQUEST_BYTES_MIN > heap.freeBytes()) {
                 callback.fail(EtcdError.TOO_MANY_REQUESTS);
@@ -222,7 +222,7 @@ public final class WriteAdmission {
             }
             boolean fits = storageAhead < Math.min(roomBytes, budgets.storage.bytesUntilReview(usedBytes))
                     && heapAhead < budgets.heap.bytesUntilReview(heapBytes);
-            proposeOrPark(fits || storageAhead == 0 || urgentBytes <= overshootBytes);
+            proposeOrPark(fits || storageAhead == 0 || vitalBytes <= overshootBytes);
         }
 
         /** Checks the write against one budget. If false, the write is refused or its admission will be retried. */
@@ -267,8 +267,8 @@ public final class WriteAdmission {
             if (fits) {
                 storageInFlight.addAndGet(cost.storageBytes());
                 heapInFlight.addAndGet(cost.heapBytes());
-                countUrgent(cost.storageBytes());
-                proposals.propose(context, command, urgent, this);
+                countVital(cost.storageBytes());
+                proposals.propose(context, command, vital, this);
             } else if (context.isEnded()) {
                 callback.fail(EtcdError.REQUEST_CANCELED);
             } else {
@@ -279,14 +279,14 @@ public final class WriteAdmission {
             }
         }
 
-        private void countUrgent(long bytes) {
-            if (urgent && controlPlane != null) {
-                urgentInFlight.merge(controlPlane, bytes, (held, more) -> held + more == 0 ? null : held + more);
+        private void countVital(long bytes) {
+            if (vital && controlPlane != null) {
+                vitalInFlight.merge(controlPlane, bytes, (held, more) -> held + more == 0 ? null : held + more);
             }
         }
 
         private void releaseInFlight() {
-            countUrgent(-cost.storageBytes());
+            countVital(-cost.storageBytes());
             heapInFlight.addAndGet(-cost.heapBytes());
             if (storageInFlight.addAndGet(-cost.storageBytes()) == 0 && !parked.isEmpty()) {
                 retryParked();

@@ -7,7 +7,7 @@ import java.util.List;
 /**
  * Settings for bootstrap, membership changes and corruption checks.
  *
- * @param founders a new cluster's members, including this one; ignored once there is a WAL; empty when joining
+ * @param initialMembers a new cluster's members, including this one; ignored once there is a WAL; empty when joining
  * @param remotes the members fetched from a peer when joining; used until the log supplies their addresses
  * @param forceNew whether this start removes all other members ({@code --force-new-cluster})
  * @param strictReconfigCheck rejects membership changes that would lose quorum ({@code --strict-reconfig-check})
@@ -16,7 +16,7 @@ import java.util.List;
  * @param compactHashCheckInterval how often the leader compares compaction hashes; zero for never
  */
 public record ClusterSettings(
-        List<ClusterMember> founders,
+        List<ClusterMember> initialMembers,
         List<ClusterMember> remotes,
         boolean forceNew,
         boolean strictReconfigCheck,
@@ -25,13 +25,13 @@ public record ClusterSettings(
         Duration compactHashCheckInterval) {
 
     public ClusterSettings {
-        founders = List.copyOf(founders);
+        initialMembers = List.copyOf(initialMembers);
         remotes = List.copyOf(remotes);
     }
 
     /** Returns settings that bootstrap a new cluster, with etcd's defaults otherwise. */
-    public static ClusterSettings found(List<ClusterMember> founders) {
-        return new ClusterSettings(founders, List.of(), false, true, 1, Duration.ZERO, Duration.ZERO);
+    public static ClusterSettings bootstrap(List<ClusterMember> initialMembers) {
+        return new ClusterSettings(initialMembers, List.of(), false, true, 1, Duration.ZERO, Duration.ZERO);
     }
 
     /** Returns settings that join an existing cluster, with etcd's defaults otherwise. */
@@ -40,9 +40,9 @@ public record ClusterSettings(
     }
 
     /** Returns a copy for a member without a WAL, to which {@code --force-new-cluster} does not apply. */
-    public ClusterSettings forFirstStart(List<ClusterMember> newFounders, List<ClusterMember> newRemotes) {
+    public ClusterSettings forFirstStart(List<ClusterMember> newInitialMembers, List<ClusterMember> newRemotes) {
         return new ClusterSettings(
-                newFounders,
+                newInitialMembers,
                 newRemotes,
                 false,
                 strictReconfigCheck,
@@ -58,7 +58,7 @@ public record ClusterSettings(
 
     public ClusterSettings withForceNew(boolean force) {
         return new ClusterSettings(
-                founders,
+                initialMembers,
                 remotes,
                 force,
                 strictReconfigCheck,
@@ -69,11 +69,11 @@ public record ClusterSettings(
 
     public ClusterSettings withRules(boolean strict, int learnersMax) {
         return new ClusterSettings(
-                founders, remotes, forceNew, strict, learnersMax, corruptCheckInterval, compactHashCheckInterval);
+                initialMembers, remotes, forceNew, strict, learnersMax, corruptCheckInterval, compactHashCheckInterval);
     }
 
     public ClusterSettings withChecks(Duration corruptCheck, Duration compactHashCheck) {
         return new ClusterSettings(
-                founders, remotes, forceNew, strictReconfigCheck, maxLearners, corruptCheck, compactHashCheck);
+                initialMembers, remotes, forceNew, strictReconfigCheck, maxLearners, corruptCheck, compactHashCheck);
     }
 }

@@ -15,10 +15,10 @@ import java.util.List;
  * A member's configuration.
  *
  * @param clientUrls the advertised client URLs
- * @param forceLog false ({@code --unsafe-no-fsync}) skips WAL fsyncs, so a machine crash loses acknowledged writes
+ * @param fsyncWal false ({@code --unsafe-no-fsync}) skips WAL fsyncs, so a machine crash loses acknowledged writes
  * @param quotaBytes negative for no quota
  * @param readThreads how many threads serve reads that are too large for an event loop
- * @param answerBytes the heap budget for all responses being built; a single one may use three eighths of it
+ * @param responseBytes the heap budget for all responses being built; a single one may use three eighths of it
  * @param warnApply a batch that takes longer than this to apply is counted and logged
  * @param space the behaviour at the quota and at the memory limit
  */
@@ -27,10 +27,10 @@ public record MemberConfig(
         List<String> clientUrls,
         ClusterSettings cluster,
         Path walDirectory,
-        boolean forceLog,
+        boolean fsyncWal,
         long quotaBytes,
         int readThreads,
-        long answerBytes,
+        long responseBytes,
         Duration warnApply,
         NodeConfig node,
         LessorConfig lease,

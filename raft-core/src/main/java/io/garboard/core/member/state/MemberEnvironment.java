@@ -70,7 +70,7 @@ public record MemberEnvironment(
                 threads, nanoClock, random, disk, nodes, wallClock, others, removalListener, commands, software);
     }
 
-    public MemberEnvironment running(MemberSoftware own) {
+    public MemberEnvironment withSoftware(MemberSoftware own) {
         return new MemberEnvironment(
                 threads, nanoClock, random, disk, nodes, wallClock, network, removal, commands, own);
     }

@@ -6,15 +6,15 @@ import io.garboard.core.metrics.OperationObserver;
 /**
  * Observers for latency metrics.
  *
- * @param walForce times each WAL fsync
+ * @param walFsync times each WAL fsync
  * @param walWrite times each WAL append, excluding the fsync
- * @param engineCommit times each batch committed to the backend
+ * @param backendCommit times each batch committed to the backend
  * @param operations times requests, commands and compactions
  */
 public record MemberObservers(
-        DurationObserver walForce,
+        DurationObserver walFsync,
         DurationObserver walWrite,
-        DurationObserver engineCommit,
+        DurationObserver backendCommit,
         OperationObserver operations) {
 
     public static final MemberObservers NONE = new MemberObservers(

@@ -8,7 +8,7 @@ import io.garboard.core.node.SnapshotSender;
 import io.garboard.core.peer.SnapshotHeader;
 import io.garboard.core.peer.SnapshotReceiver;
 import io.garboard.core.raft.Message;
-import io.garboard.core.snapshot.EngineInstaller;
+import io.garboard.core.snapshot.BackendInstaller;
 import io.garboard.core.snapshot.IncomingSnapshots;
 import io.garboard.core.snapshot.OutgoingSnapshots;
 import io.garboard.core.snapshot.SnapshotIdentity;
@@ -36,7 +36,7 @@ public final class MemberSnapshots implements IncomingSnapshots.Environment, Aut
     public MemberSnapshots(
             SnapshotIdentity identity,
             MemberEnvironment environment,
-            @Nullable EngineInstaller installer,
+            @Nullable BackendInstaller installer,
             BufferedStorage storage,
             Lessor lessor,
             FaultHandler faults)
@@ -64,7 +64,7 @@ public final class MemberSnapshots implements IncomingSnapshots.Environment, Aut
     }
 
     /** Enables snapshot transfers, once the node runs. */
-    public void joined(RaftNode running) {
+    public void attach(RaftNode running) {
         node = running;
     }
 
@@ -108,7 +108,7 @@ public final class MemberSnapshots implements IncomingSnapshots.Environment, Aut
     }
 
     @Override
-    public boolean isWhole() {
+    public boolean isRecovered() {
         RaftNode running = node;
         if (running == null) {
             return false;
@@ -135,7 +135,7 @@ public final class MemberSnapshots implements IncomingSnapshots.Environment, Aut
         busy = on;
         RaftNode running = node;
         if (running != null) {
-            running.takesSnapshot(on);
+            running.setReceivingSnapshot(on);
         }
     }
 

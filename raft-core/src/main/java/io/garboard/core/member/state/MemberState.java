@@ -11,14 +11,14 @@ import io.garboard.core.encryption.EncryptionStore;
 import io.garboard.core.lease.Lessor;
 import io.garboard.core.membership.ClusterMembership;
 import io.garboard.core.metrics.OperationObserver;
-import io.garboard.core.mvcc.AnswerBudget;
 import io.garboard.core.mvcc.MvccStore;
+import io.garboard.core.mvcc.ResponseBudget;
 import io.garboard.core.node.FaultHandler;
 import io.garboard.core.quota.QuotaStore;
 import io.garboard.core.snapshot.IncomingSnapshots;
 import io.garboard.core.storage.AppliedPosition;
+import io.garboard.core.storage.BackendCommitLoop;
 import io.garboard.core.storage.BufferedStorage;
-import io.garboard.core.storage.EngineCommitLoop;
 import io.garboard.core.storage.LocalRows;
 import io.garboard.core.storage.Tables;
 import io.garboard.core.storage.VerifiedStorage;
@@ -51,7 +51,7 @@ public record MemberState(
         Authorization authorization,
         ClusterMembership members,
         MvccStore store,
-        AnswerBudget.Pool answers,
+        ResponseBudget.Pool responses,
         WatchHub hub,
         ApplyDurations applyDurations,
         RequestTimer timer,
@@ -67,19 +67,19 @@ public record MemberState(
     public static MemberState open(
             MemberConfig config,
             MemberEnvironment environment,
-            StateMachineStorage engine,
+            StateMachineStorage backend,
             MemberObservers observers,
             FaultHandler faults)
             throws StorageException {
         LongSupplier nanoClock = environment.nanoClock();
         Headers headers = new Headers(config.node().clusterId(), config.node().memberId());
         BufferedStorage storage = new BufferedStorage(
-                engine,
+                backend,
                 config.buffer(),
-                new EngineCommitLoop(
-                        environment.threads(), nanoClock, observers.engineCommit(), new EngineFaults(faults)));
+                new BackendCommitLoop(
+                        environment.threads(), nanoClock, observers.backendCommit(), new BackendFaults(faults)));
         try {
-            return load(config, environment, engine, headers, storage, observers.operations(), faults);
+            return load(config, environment, backend, headers, storage, observers.operations(), faults);
         } catch (StorageException | RuntimeException e) {
             try {
                 storage.close();
@@ -93,7 +93,7 @@ public record MemberState(
     private static MemberState load(
             MemberConfig config,
             MemberEnvironment environment,
-            StateMachineStorage engine,
+            StateMachineStorage backend,
             Headers headers,
             BufferedStorage storage,
             OperationObserver observer,
@@ -107,7 +107,7 @@ public record MemberState(
         AuthStore auth = new AuthStore(tokens);
         ClusterMembership members =
                 new ClusterMembership(storage, environment.commands().known());
-        try (ReadView view = engine.openReadView()) {
+        try (ReadView view = backend.openReadView()) {
             lessor.load(view);
             alarms.load(view);
             members.load(view);
@@ -119,12 +119,12 @@ public record MemberState(
         if (config.cluster().compactHashCheckInterval().isZero()) {
             store.hashCompactionsUpTo(CHEAP_HASH_BYTES);
         }
-        checkComplete(engine, storage.committed(), store, members);
+        checkComplete(backend, storage.committed(), store, members);
         QuotaStore quotas = new QuotaStore(alarms, store);
-        try (ReadView view = engine.openReadView()) {
+        try (ReadView view = backend.openReadView()) {
             quotas.load(view);
         }
-        store.pruneCheckpoint(engine, config.pace().checkpointRows());
+        store.pruneCheckpoint(backend, config.pace().checkpointRows());
         Authorization authorization = new Authorization(config.auth(), auth, tokens, lessor);
         HeapBudget heap = new HeapBudget(config.space().heapBytes());
         heap.charge(Part.KEYS, () -> store.indexHeapBytes() + lessor.heapBytes());
@@ -140,7 +140,7 @@ public record MemberState(
                 faults);
         ApplyDurations applyDurations =
                 new ApplyDurations(nanoClock, config.warnApply().toNanos(), observer);
-        AnswerBudget.Pool answers = new AnswerBudget.Pool(config.answerBytes(), heap);
+        ResponseBudget.Pool responses = new ResponseBudget.Pool(config.responseBytes(), heap);
         return new MemberState(
                 headers,
                 storage,
@@ -153,7 +153,7 @@ public record MemberState(
                 authorization,
                 members,
                 store,
-                answers,
+                responses,
                 hub,
                 applyDurations,
                 new RequestTimer(nanoClock, observer),
@@ -162,7 +162,7 @@ public record MemberState(
 
     /** Checks that no rows are missing. Loading the index from a checkpoint skips rows, so it cannot prove that. */
     private static void checkComplete(
-            StateMachineStorage engine, AppliedPosition applied, MvccStore store, ClusterMembership members)
+            StateMachineStorage backend, AppliedPosition applied, MvccStore store, ClusterMembership members)
             throws StorageException {
         // The applied index and term may have been lost together with the digests, which are in the same table.
         boolean isEmpty = store.currentRevision() == 1 && members.members().isEmpty();
@@ -170,7 +170,7 @@ public record MemberState(
             throw StorageException.damage("table meta lacks the applied index or its term");
         }
         if (!store.hasReadAllRows()) {
-            try (ReadView view = engine.openReadView()) {
+            try (ReadView view = backend.openReadView()) {
                 VerifiedStorage.verify(view, Tables.KEY, () -> false);
             }
         }
@@ -207,7 +207,7 @@ public record MemberState(
         return new ReplicatedState(
                 new ReplicatedState.Parts(storage, store, lessor, alarms, quotas, members, encryption, auth),
                 headers,
-                answers,
+                responses,
                 hub,
                 applyDurations,
                 config.pace(),

@@ -29,14 +29,15 @@ public final class Proposals {
     private final Node node;
     private final LongSupplier nanoClock;
     private final RequestTimer timer;
-    private final Predicate<MessageLite> known;
+    private final Predicate<MessageLite> supportedByAll;
     private final Authorization authorization;
     private final LongAdder slowReadIndexes = new LongAdder();
     private final LongAdder readIndexesFailed = new LongAdder();
 
-    /** @param known whether every member supports a command; see {@link CommandFormat} */
-    public Proposals(Node node, RequestTimer timer, Predicate<MessageLite> known, Authorization authorization) {
-        this.known = known;
+    /** @param supportedByAll whether every member supports a command; see {@link CommandFormat} */
+    public Proposals(
+            Node node, RequestTimer timer, Predicate<MessageLite> supportedByAll, Authorization authorization) {
+        this.supportedByAll = supportedByAll;
         this.authorization = authorization;
         this.nanoClock = timer.nanoClock();
         this.timer = timer;
@@ -51,20 +52,20 @@ public final class Proposals {
         propose(context, command, false, callback);
     }
 
-    /** Proposes a command on behalf of the request's user, ahead of the queued commands if {@code urgent} is set. */
+    /** Proposes a command on behalf of the request's user, ahead of the queued commands if {@code vital} is set. */
     public <T extends MessageLite> void propose(
-            RequestContext context, Command command, boolean urgent, ResponseCallback<T> callback) {
+            RequestContext context, Command command, boolean vital, ResponseCallback<T> callback) {
         Result<AuthInfo> caller = authorization.caller(context);
         EtcdError error = caller.error();
         if (error != null) {
             callback.fail(error);
         } else if (caller.value().user().isEmpty()) {
-            submit(context, command, urgent, callback);
+            submit(context, command, vital, callback);
         } else {
             Command.Builder signed = command.toBuilder()
                     .setUser(caller.value().user())
                     .setAuthRevision(caller.value().revision());
-            submit(context, signed.build(), urgent, callback);
+            submit(context, signed.build(), vital, callback);
         }
     }
 
@@ -75,10 +76,9 @@ public final class Proposals {
     }
 
     private <T extends MessageLite> void submit(
-            RequestContext context, Command command, boolean urgent, ResponseCallback<T> callback) {
-        if (known.test(command)) {
-            node.propose(
-                    PendingCommand.of(context, command, urgent, timer.start(OperationNames.of(command), callback)));
+            RequestContext context, Command command, boolean vital, ResponseCallback<T> callback) {
+        if (supportedByAll.test(command)) {
+            node.propose(PendingCommand.of(context, command, vital, timer.start(OperationNames.of(command), callback)));
         } else {
             callback.fail(EtcdError.NOT_CAPABLE);
         }
@@ -87,7 +87,7 @@ public final class Proposals {
     /** Proposes a membership change. The result is the new member list. */
     public void propose(
             RequestContext context, MembershipChange change, ResponseCallback<List<ClusterMember>> callback) {
-        if (known.test(change)) {
+        if (supportedByAll.test(change)) {
             node.proposeMembership(new PendingChange(context, change, callback));
         } else {
             callback.fail(EtcdError.NOT_CAPABLE);

@@ -42,7 +42,7 @@ public record RequestTimer(LongSupplier nanoClock, OperationObserver observer) {
             }
 
             private void stop(boolean success) {
-                observer.answered(operation, success, nanoClock.getAsLong() - startNanos);
+                observer.requestCompleted(operation, success, nanoClock.getAsLong() - startNanos);
             }
         };
     }

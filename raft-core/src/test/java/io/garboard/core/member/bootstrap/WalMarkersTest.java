@@ -39,10 +39,10 @@ class WalMarkersTest {
         ClusterMembership cluster = noMembers();
         cluster.put(new ClusterMember(2, "m2", List.of("http://m2:2380"), List.of("http://m2:2379"), false));
         cluster.put(new ClusterMember(3, "", List.of("http://m3:2380"), List.of(), false));
-        new KnownHistory(markers, cluster).record();
+        new HandshakeState(markers, cluster).record();
         disk.crash(new SplittableRandom(1));
 
-        KnownHistory restarted = new KnownHistory(markers, noMembers());
+        HandshakeState restarted = new HandshakeState(markers, noMembers());
         assertThat(restarted.isStarted(2)).isTrue();
         assertThat(restarted.isStarted(3)).isFalse();
     }

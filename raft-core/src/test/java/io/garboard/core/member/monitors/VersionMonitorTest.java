@@ -10,7 +10,7 @@ import io.garboard.core.command.ClusterVersion;
 import io.garboard.core.command.Command;
 import io.garboard.core.command.Downgrade;
 import io.garboard.core.datadir.DataDir;
-import io.garboard.core.datadir.MemoryEngines;
+import io.garboard.core.datadir.MemoryBackends;
 import io.garboard.core.member.FakeNode;
 import io.garboard.core.member.NoRows;
 import io.garboard.core.member.bootstrap.LogBootstrap;
@@ -92,9 +92,10 @@ class VersionMonitorTest {
 
     @Test
     void aRestoredClusterAgreesWithoutTheMemberThatIsDown() throws Exception {
-        try (StateMachineStorage engine = new MemoryEngines().of(DataDir.of(new FaultDisk(), Path.of("/data"), null))) {
-            LogBootstrap.begin(engine);
-            try (ReadView view = engine.openReadView()) {
+        try (StateMachineStorage backend =
+                new MemoryBackends().of(DataDir.of(new FaultDisk(), Path.of("/data"), null))) {
+            LogBootstrap.initializeRestored(backend);
+            try (ReadView view = backend.openReadView()) {
                 members.load(view);
             }
         }
@@ -128,14 +129,14 @@ class VersionMonitorTest {
 
     /** What the members know to say who does something follows from what they agree on here, and not the other way. */
     @Test
-    void aStateWithUsersMayComeFromElsewhere() throws IOException {
+    void commandFormatIsAgreedForStateThatAlreadyHasUsers() throws IOException {
         monitor = monitor(PlainPasswords.on(new NoRows()));
         check();
         assertThat(members.commandFormat()).isEqualTo(FORMAT);
     }
 
     @Test
-    void theClusterGoesDownWhenItIsToldToAndComesBackUp() throws IOException {
+    void downgradeLowersClusterVersionAndCancelRestoresIt() throws IOException {
         check();
         members.downgrade("3.6.0");
         other.server = "";
@@ -152,7 +153,7 @@ class VersionMonitorTest {
 
     /** A state may come from elsewhere with such a target. */
     @Test
-    void itDoesNotGoDownFurther() throws IOException {
+    void downgradeByTwoMinorVersionsIsIgnored() throws IOException {
         check();
         members.downgrade("3.5.0");
         assertThat(check()).isEmpty();
@@ -183,7 +184,7 @@ class VersionMonitorTest {
             if (server.isEmpty()) {
                 callback.fail(PeerFailure.UNREACHABLE);
             } else {
-                callback.answer(PeerResponse.newBuilder()
+                callback.pending(PeerResponse.newBuilder()
                         .setVersion(PeerVersionResponse.newBuilder()
                                 .setServer(server)
                                 .setCommandFormat(format))
@@ -195,7 +196,7 @@ class VersionMonitorTest {
         public void start(PeerHandler handler) {}
 
         @Override
-        public void members(List<PeerAddress> others) {}
+        public void setPeers(List<PeerAddress> others) {}
 
         @Override
         public void sendSnapshot(long memberId, SnapshotFile snapshot, SnapshotCallback callback) {}

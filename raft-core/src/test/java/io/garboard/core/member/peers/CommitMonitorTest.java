@@ -33,7 +33,7 @@ class CommitMonitorTest {
     }
 
     @Test
-    void nobodyTakesOverWhileTheDisksAreTheCause() {
+    void noSuccessorIsChosenWhileDisksCauseTheStall() {
         assertThat(successor(Map.of(2L, log(101, 5, 2L, 3L), 3L, log(100, 5, 2L, 3L))))
                 .isZero();
         // A member with a hung fsync refuses to answer.
@@ -42,7 +42,7 @@ class CommitMonitorTest {
     }
 
     @Test
-    void nobodyTakesOverWhoCouldNotBeElected() {
+    void unelectableMemberIsNotChosenAsSuccessor() {
         assertThat(successor(Map.of(2L, log(100, 5, 2L), 3L, log(100, 5, 3L)))).isZero();
         assertThat(successor(Map.of(2L, log(100, 5, 2L, 3L), 3L, log(0, 0, 2L, 3L))))
                 .as("beside an earlier release")

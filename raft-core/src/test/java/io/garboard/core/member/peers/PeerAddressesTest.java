@@ -26,8 +26,8 @@ class PeerAddressesTest {
 
     private final Told network = new Told();
     private final ClusterMembership cluster = new ClusterMembership(new NoRows(), CommandFormat.FIRST);
-    private final PeerAddresses addresses =
-            new PeerAddresses(network, cluster, 1, ClusterSettings.found(List.of(member(1, "one"), member(2, "two"))));
+    private final PeerAddresses addresses = new PeerAddresses(
+            network, cluster, 1, ClusterSettings.bootstrap(List.of(member(1, "one"), member(2, "two"))));
 
     private static ClusterMember member(long id, String host) {
         return new ClusterMember(id, "", List.of("http://" + host + ":1"), List.of(), false);
@@ -40,13 +40,13 @@ class PeerAddressesTest {
     }
 
     @Test
-    void aStrangerIsAnsweredWhereItSays() {
+    void unknownPeerIsReachedAtItsAnnouncedUrls() {
         addresses.introduced(STRANGER);
         assertThat(network.others).containsExactly(new PeerAddress(2, List.of("http://two:1")), STRANGER);
     }
 
     @Test
-    void whatTheLogSaysCountsMore() {
+    void committedPeerUrlsOverrideAnnouncedOnes() {
         addresses.introduced(STRANGER);
         cluster.put(member(3, "elsewhere"));
         addresses.refresh();
@@ -55,7 +55,7 @@ class PeerAddressesTest {
     }
 
     @Test
-    void strangersAreFewAndTheLatestCount() {
+    void onlyTheMostRecentUnknownPeersAreKept() {
         for (int id = 10; id < 100; id++) {
             addresses.introduced(new PeerAddress(id, List.of("http://h:" + id)));
         }
@@ -72,7 +72,7 @@ class PeerAddressesTest {
         public void start(PeerHandler handler) {}
 
         @Override
-        public void members(List<PeerAddress> told) {
+        public void setPeers(List<PeerAddress> told) {
             others = told;
         }
 

@@ -77,7 +77,7 @@ class DowngradesTest {
     }
 
     @Test
-    void thereIsOneAtATime() {
+    void onlyOneDowngradeRunsAtATime() {
         members.downgrade("3.6.0");
         assertThat(ask(DowngradeAction.VALIDATE, "3.6")).isEqualTo("DOWNGRADE_IN_PROCESS");
         members.agree("3.6.0", 2);
@@ -92,7 +92,7 @@ class DowngradesTest {
     }
 
     @Test
-    void beforeTheMembersHaveAgreedThereIsNothingToGoDownFrom() {
+    void downgradeIsRefusedUntilClusterVersionIsAgreed() {
         members.agree("", 2);
         assertThat(ask(DowngradeAction.ENABLE, "3.6")).isEqualTo("CLUSTER_VERSION_UNAVAILABLE");
     }

@@ -67,7 +67,7 @@ class LeadershipCheckTest {
 
     /** It leads by what it knows: the round is what it learns from that it does not. */
     @Test
-    void whoWasDeposedDuringAPauseDoesNotAnswer() {
+    void leaderDeposedDuringAPauseFailsTheCheck() {
         ensure();
         node.confirm();
         node.pauses++;
@@ -79,7 +79,7 @@ class LeadershipCheckTest {
     }
 
     @Test
-    void whileItStandsStillNothingIsKnown() {
+    void everyCheckNeedsAQuorumWhileTheNodeIsStalled() {
         node.pauses = -1;
         ensure();
         node.confirm();

@@ -33,7 +33,7 @@ class PasswordThreadTest {
     }
 
     @Test
-    void oneCallerHasOnlySoManyWaiting() {
+    void queuedChecksPerCallerAreBounded() {
         Caller caller = new Caller("", HOST + "1", Set.of());
         List<EtcdError> refused = new ArrayList<>();
         for (int i = 0; i < 100; i++) {

@@ -2,10 +2,10 @@ package io.garboard.core.member.services;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.garboard.core.mvcc.AnswerBudget;
+import io.garboard.core.mvcc.ResponseBudget;
 import io.garboard.core.mvcc.Result;
-import io.garboard.core.service.Answers;
 import io.garboard.core.service.RequestContext;
+import io.garboard.core.service.Responses;
 import io.garboard.core.task.SteppedThreads;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
@@ -14,12 +14,12 @@ class ReadThreadsTest {
     private final SteppedThreads threads = new SteppedThreads();
     private long nanos;
     private final ReadThreads reads =
-            new ReadThreads(threads, 1, new AnswerBudget.Pool(1 << 20), () -> nanos, (reason, cause) -> {
+            new ReadThreads(threads, 1, new ResponseBudget.Pool(1 << 20), () -> nanos, (reason, cause) -> {
                 throw new AssertionError(reason, cause);
             });
 
     private boolean runsInline(long tookMicros) {
-        CompletableFuture<String> response = Answers.ask(callback -> reads.read(
+        CompletableFuture<String> response = Responses.ask(callback -> reads.read(
                 new RequestContext(1, RequestContext.INTERNAL.caller(), Long.MAX_VALUE),
                 false,
                 budget -> {

@@ -40,7 +40,7 @@ class ReconfigurationChecksTest {
         "7, 5, true",
         "7, 4, false",
     })
-    void aMemberIsAddedWhileThoseThatWorkAreAMajorityWithItToo(int voters, int healthy, boolean allowed) {
+    void addingAMemberNeedsAHealthyMajorityOfTheEnlargedCluster(int voters, int healthy, boolean allowed) {
         ReconfigurationChecks checks = checks(voters, healthy, 1);
         EtcdError expected = allowed ? null : EtcdError.UNHEALTHY;
         assertThat(checks.add(false)).isEqualTo(expected);
@@ -48,7 +48,7 @@ class ReconfigurationChecksTest {
     }
 
     @Test
-    void whoHasJustComeBackDoesNotCount() {
+    void recentlyReconnectedMemberDoesNotCountAsHealthy() {
         assertThat(checks(3, 3, NOW - TimeUnit.SECONDS.toNanos(4)).add(true)).isEqualTo(EtcdError.UNHEALTHY);
         assertThat(checks(3, 3, NOW - TimeUnit.SECONDS.toNanos(6)).add(true)).isNull();
     }

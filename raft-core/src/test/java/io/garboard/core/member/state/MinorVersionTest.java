@@ -11,7 +11,7 @@ class MinorVersionTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"3.4", "3.4.0", "3.4.9", "3.4.0-rc.1", "3.4.0+x", "03.4", "3.4.0-", "3.4.01"})
-    void itsLastNumberMayBeLeftOut(String text) {
+    void patchNumberIsOptional(String text) {
         assertThat(MinorVersion.parse(text)).isEqualTo(new MinorVersion(3, 4));
     }
 
@@ -32,7 +32,7 @@ class MinorVersionTest {
                 "3.4.0.0",
                 "3.4.0-a_b"
             })
-    void allElseIsNone(String text) {
+    void malformedVersionsAreRejected(String text) {
         assertThat(MinorVersion.parse(text)).isNull();
     }
 

@@ -48,7 +48,7 @@ class ProposalsTest {
     }
 
     @Test
-    void whatSomeMemberDoesNotKnowIsKeptOutOfTheLog() {
+    void commandUnknownToSomeMemberIsNotProposed() {
         proposals.propose(INTERNAL, UNKNOWN_COMMAND, errorsOnly());
         proposals.propose(INTERNAL, UNKNOWN_CHANGE, errorsOnly());
         assertThat(errors).containsExactly(EtcdError.NOT_CAPABLE, EtcdError.NOT_CAPABLE);

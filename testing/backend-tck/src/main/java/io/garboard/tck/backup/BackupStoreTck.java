@@ -146,11 +146,11 @@ public abstract class BackupStoreTck {
     @Test
     void everythingIsListed() throws Exception {
         List<String> expected = new ArrayList<>();
-        String most = "a-Z_0.9".repeat(28);
+        String longPrefix = "a-Z_0.9".repeat(28);
         for (int i = 0; i < MANY; i++) {
-            expected.add((i % 100 == 0 ? most : "file") + String.format("%04d", i));
+            expected.add((i % 100 == 0 ? longPrefix : "file") + String.format("%04d", i));
         }
-        runAtOnce(expected.stream()
+        runConcurrently(expected.stream()
                 .<Callable<?>>map(name -> () -> {
                     save(name, new byte[0]);
                     return name;
@@ -173,10 +173,10 @@ public abstract class BackupStoreTck {
                 return name;
             });
         }
-        runAtOnce(tasks);
+        runConcurrently(tasks);
     }
 
-    private static void runAtOnce(List<Callable<?>> tasks) throws Exception {
+    private static void runConcurrently(List<Callable<?>> tasks) throws Exception {
         ExecutorService threads = Executors.newFixedThreadPool(8);
         try {
             List<Future<?>> running = new ArrayList<>();

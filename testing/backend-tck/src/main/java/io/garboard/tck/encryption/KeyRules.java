@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 abstract class KeyRules {
 
     /** The default call timeout, long enough for a busy machine. Rules about timeouts set their own. */
-    static final long PATIENT_MILLIS = 60_000;
+    static final long LONG_TIMEOUT_MILLIS = 60_000;
 
     static final byte[] CONTEXT = "a context".getBytes(StandardCharsets.US_ASCII);
 
@@ -58,7 +58,7 @@ abstract class KeyRules {
 
     /** Opens the service under test, which is closed automatically after the test. */
     KeyEncryptionService open() throws KeyServiceException {
-        return open(fixture.options(), PATIENT_MILLIS);
+        return open(fixture.options(), LONG_TIMEOUT_MILLIS);
     }
 
     KeyEncryptionService open(Map<String, String> options, long timeoutMillis) throws KeyServiceException {

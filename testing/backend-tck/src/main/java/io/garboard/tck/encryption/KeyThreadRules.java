@@ -20,7 +20,7 @@ abstract class KeyThreadRules extends KeyRules {
 
     private static final int THREADS = 4;
     private static final int ROUNDS = 25;
-    private static final long IMPATIENT_MILLIS = 300;
+    private static final long SHORT_TIMEOUT_MILLIS = 300;
 
     KeyThreadRules(KeyServiceUnderTest tested) {
         super(tested);
@@ -68,7 +68,7 @@ abstract class KeyThreadRules extends KeyRules {
     @Test
     void rule_403_a_call_that_gets_no_answer_ends_as_unavailable() throws Exception {
         WrappedKey wrapped = open().wrap(secret(32), CONTEXT);
-        KeyEncryptionService service = open(fixture.options(), IMPATIENT_MILLIS);
+        KeyEncryptionService service = open(fixture.options(), SHORT_TIMEOUT_MILLIS);
         Assumptions.assumeTrue(fixture.hang(), "this service cannot hang");
         assertFails(UNAVAILABLE, service::check);
         assertFails(UNAVAILABLE, () -> service.wrap(secret(32), CONTEXT));

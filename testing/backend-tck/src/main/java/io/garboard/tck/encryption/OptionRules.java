@@ -29,7 +29,7 @@ abstract class OptionRules extends KeyRules {
 
     @Test
     void rule_302_an_unknown_option_is_refused_with_the_known_ones() {
-        KeyServiceException refusal = assertFails(REFUSED, () -> open(with("noSuchOption", "x"), PATIENT_MILLIS));
+        KeyServiceException refusal = assertFails(REFUSED, () -> open(with("noSuchOption", "x"), LONG_TIMEOUT_MILLIS));
         assertThat(refusal.getMessage()).contains("noSuchOption");
         for (KeyServiceOption option : tested.provider().options()) {
             assertThat(refusal.getMessage()).contains(option.name());
@@ -38,10 +38,10 @@ abstract class OptionRules extends KeyRules {
 
     @Test
     void rule_303_a_bad_value_is_refused_with_its_option() {
-        tested.badOptionValues()
-                .forEach((name, value) -> assertThat(assertFails(REFUSED, () -> open(with(name, value), PATIENT_MILLIS))
+        tested.badOptionValues().forEach((name, value) -> assertThat(
+                        assertFails(REFUSED, () -> open(with(name, value), LONG_TIMEOUT_MILLIS))
                                 .getMessage())
-                        .contains(name));
+                .contains(name));
     }
 
     @Test
@@ -50,7 +50,7 @@ abstract class OptionRules extends KeyRules {
             if (option.defaultValue() == null) {
                 Map<String, String> without = new HashMap<>(fixture.options());
                 without.remove(option.name());
-                assertThat(assertFails(REFUSED, () -> open(without, PATIENT_MILLIS))
+                assertThat(assertFails(REFUSED, () -> open(without, LONG_TIMEOUT_MILLIS))
                                 .getMessage())
                         .contains(option.name());
             }

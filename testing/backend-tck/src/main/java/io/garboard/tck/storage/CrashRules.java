@@ -47,7 +47,7 @@ abstract class CrashRules extends Rules {
         long floor = 0;
         for (int round = 0; round < ROUNDS; round++) {
             long synced = writeAndKill(directory, seed, random.nextInt(COMMITS_BEFORE_KILL_MAX));
-            floor = reopened(directory, batches, Math.max(floor, synced), "round " + round);
+            floor = reopenAndVerify(directory, batches, Math.max(floor, synced), "round " + round);
         }
     }
 
@@ -64,11 +64,11 @@ abstract class CrashRules extends Rules {
                 synced = Math.max(synced, syncedNumber(child, line));
             }
             child.kill();
-            return Math.max(synced, syncedInTheRest(child));
+            return Math.max(synced, lastSyncedInRemainingOutput(child));
         }
     }
 
-    private static long syncedInTheRest(ChildProcess child) throws IOException {
+    private static long lastSyncedInRemainingOutput(ChildProcess child) throws IOException {
         long synced = 0;
         @Nullable String line;
         while ((line = child.nextLine()) != null) {
@@ -85,7 +85,7 @@ abstract class CrashRules extends Rules {
         return line.startsWith("S ") && line.length() > 2 ? Long.parseLong(line.substring(2)) : 0;
     }
 
-    private long reopened(Path directory, NumberedBatches batches, long floor, String round) throws Exception {
+    private long reopenAndVerify(Path directory, NumberedBatches batches, long floor, String round) throws Exception {
         StateMachineStorage storage = open(directory);
         try (ReadView view = storage.openReadView()) {
             long last = batches.assertWholePrefix(view);

@@ -22,7 +22,7 @@ abstract class DamageRules extends Rules {
 
     private static final int BATCHES = 150;
     private static final int HEADER_BYTES = 16 << 10;
-    private static final String UNHARMED_OR_CORRUPT = "INTACT|CORRUPT-AT-(OPEN|READ) .*";
+    private static final String INTACT_OR_CORRUPT = "INTACT|CORRUPT-AT-(OPEN|READ) .*";
 
     private final NumberedBatches batches = new NumberedBatches(900);
     private DamagedCopies copies;
@@ -72,7 +72,7 @@ abstract class DamageRules extends Rules {
         copies.add("odd", backend.mainFile(), file -> file.truncate(file.size() / 2 + 333));
         copies.add("headerHalf", backend.headerFile(), file -> file.truncate(file.size() / 2));
         copies.add("headerMost", backend.headerFile(), file -> file.truncate(file.size() * 9 / 10));
-        copies.assertOutcomes(backend, temporary, UNHARMED_OR_CORRUPT);
+        copies.assertOutcomes(backend, temporary, INTACT_OR_CORRUPT);
     }
 
     @Test
@@ -81,7 +81,8 @@ abstract class DamageRules extends Rules {
         for (int i = 0; i < 30; i++) {
             copies.add("flip" + i, backend.mainFile(), file -> file.flip(position(file, random), random.nextInt(8)));
         }
-        copies.assertOutcomes(backend, temporary, backend.detectsBitFlips() ? UNHARMED_OR_CORRUPT : harmless());
+        copies.assertOutcomes(
+                backend, temporary, backend.detectsBitFlips() ? INTACT_OR_CORRUPT : outcomesWithoutChecksums());
     }
 
     @Test
@@ -94,11 +95,12 @@ abstract class DamageRules extends Rules {
                     backend.mainFile(),
                     file -> file.overwrite(position(file, random), Seeds.bytes(random, 48)));
         }
-        copies.assertOutcomes(backend, temporary, backend.detectsBitFlips() ? UNHARMED_OR_CORRUPT : harmless());
+        copies.assertOutcomes(
+                backend, temporary, backend.detectsBitFlips() ? INTACT_OR_CORRUPT : outcomesWithoutChecksums());
     }
 
-    private static String harmless() {
-        return "CHANGED|" + UNHARMED_OR_CORRUPT;
+    private static String outcomesWithoutChecksums() {
+        return "CHANGED|" + INTACT_OR_CORRUPT;
     }
 
     /**

@@ -80,7 +80,7 @@ abstract class DiskFullRules extends Rules {
             }
             storage.sync();
             disk.fillUp();
-            reclaimAsFarAsThereIsRoom(storage);
+            reclaimUnlessFull(storage);
             model.assertHeldBy(storage, TABLES);
 
             disk.removeBallast();
@@ -94,7 +94,7 @@ abstract class DiskFullRules extends Rules {
         }
     }
 
-    private static void reclaimAsFarAsThereIsRoom(StateMachineStorage storage) {
+    private static void reclaimUnlessFull(StateMachineStorage storage) {
         try {
             for (int step = 0; step < 1000 && storage.reclaimSpace(1 << 20) > 0; step++) {}
         } catch (StorageException e) {

@@ -144,20 +144,23 @@ abstract class FullRules extends Rules {
         for (int i = 0; i < 10_000; i++) {
             WriteBatch batch = new WriteBatch();
             batch.put(OTHER, bytes(1, valueBytes >>> 8, valueBytes, i >>> 8, i), new byte[valueBytes]);
-            if (failure(storage, batch) != null) {
+            if (tryCommit(storage, batch) != null) {
                 return;
             }
             model.apply(batch);
         }
-        throw new AssertionError("10,000 rows of " + valueBytes + " bytes were accepted after the backend had reported FULL");
+        throw new AssertionError(
+                "10,000 rows of " + valueBytes + " bytes were accepted after the backend had reported FULL");
     }
 
     private static int fillWithBatches(StateMachineStorage storage, Model model) throws StorageException {
         long bytes = 0;
         for (int i = 0; bytes < Fullness.WITHIN_BYTES; i++) {
             WriteBatch batch = batch(i);
-            if (failure(storage, batch) != null) {
-                assertThat(i).as("batches of 384 KB accepted before the backend reported FULL").isGreaterThan(4);
+            if (tryCommit(storage, batch) != null) {
+                assertThat(i)
+                        .as("batches of 384 KB accepted before the backend reported FULL")
+                        .isGreaterThan(4);
                 return i;
             }
             model.apply(batch);
@@ -166,7 +169,7 @@ abstract class FullRules extends Rules {
         throw new AssertionError("not full after " + bytes + " bytes: see Fullness");
     }
 
-    private static @Nullable StorageException failure(StateMachineStorage storage, WriteBatch batch) {
+    private static @Nullable StorageException tryCommit(StateMachineStorage storage, WriteBatch batch) {
         try {
             storage.commit(batch);
             return null;

@@ -34,8 +34,8 @@ final class ReadsDuringCommit {
     private final CountDownLatch started = new CountDownLatch(1);
 
     private volatile long committer;
-    private volatile long workBefore;
-    private volatile long workAfter;
+    private volatile long cpuNanosBefore;
+    private volatile long cpuNanosAfter;
 
     ReadsDuringCommit(StateMachineStorage storage, int salt) {
         this.storage = storage;
@@ -46,37 +46,37 @@ final class ReadsDuringCommit {
 
     /** Runs the commit, and returns the tenths of its CPU time (counted from 0) that contained a whole read. */
     BitSet tenths() throws Exception {
-        long[] work = new long[READS_MAX];
+        long[] cpuNanos = new long[READS_MAX];
         int reads = 0;
         try (Workers workers = new Workers()) {
             workers.start(this::commit);
             started.await();
-            while (workAfter == 0 && reads < READS_MAX && !workers.stopped()) {
-                work[reads++] = threads.getThreadCpuTime(committer);
+            while (cpuNanosAfter == 0 && reads < READS_MAX && !workers.stopped()) {
+                cpuNanos[reads++] = threads.getThreadCpuTime(committer);
                 read();
             }
             workers.awaitAll();
         }
         BitSet tenths = new BitSet();
         for (int i = 1; i < reads; i++) {
-            int tenth = tenth(work[i]);
-            if (tenth == tenth(work[i - 1]) && tenth >= 1 && tenth <= TENTHS) {
+            int tenth = tenth(cpuNanos[i]);
+            if (tenth == tenth(cpuNanos[i - 1]) && tenth >= 1 && tenth <= TENTHS) {
                 tenths.set(tenth);
             }
         }
         return tenths;
     }
 
-    private int tenth(long work) {
-        return (int) (10 * (work - workBefore) / (workAfter - workBefore));
+    private int tenth(long cpuNanos) {
+        return (int) (10 * (cpuNanos - cpuNanosBefore) / (cpuNanosAfter - cpuNanosBefore));
     }
 
     private void commit() throws StorageException {
         committer = Thread.currentThread().getId();
-        workBefore = threads.getCurrentThreadCpuTime();
+        cpuNanosBefore = threads.getCurrentThreadCpuTime();
         started.countDown();
         storage.commit(batch);
-        workAfter = threads.getCurrentThreadCpuTime();
+        cpuNanosAfter = threads.getCurrentThreadCpuTime();
     }
 
     private void read() throws StorageException {

@@ -66,14 +66,14 @@ abstract class Rules {
     }
 
     StateMachineStorage open(Path directory, List<Table> tables) throws StorageException {
-        return closedAfterwards(backend.open(directory, tables));
+        return closeAfterTest(backend.open(directory, tables));
     }
 
     StateMachineStorage open(Path directory, long capacityBytes, Map<String, String> options) throws StorageException {
-        return closedAfterwards(backend.open(directory, TABLES, capacityBytes, options));
+        return closeAfterTest(backend.open(directory, TABLES, capacityBytes, options));
     }
 
-    private StateMachineStorage closedAfterwards(StateMachineStorage storage) {
+    private StateMachineStorage closeAfterTest(StateMachineStorage storage) {
         opened.add(storage);
         return storage;
     }

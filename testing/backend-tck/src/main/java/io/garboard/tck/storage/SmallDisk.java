@@ -77,8 +77,8 @@ final class SmallDisk implements AutoCloseable {
                     .redirectErrorStream(true)
                     .start();
             try (InputStream output = process.getInputStream()) {
-                String said = new String(output.readAllBytes(), java.nio.charset.StandardCharsets.UTF_8).strip();
-                return process.onExit().join().exitValue() == 0 ? "" : said;
+                String text = new String(output.readAllBytes(), java.nio.charset.StandardCharsets.UTF_8).strip();
+                return process.onExit().join().exitValue() == 0 ? "" : text;
             }
         } catch (IOException e) {
             return e.toString();

@@ -81,10 +81,12 @@ abstract class SpaceRules extends Rules {
         storage.sync();
         long before = storage.size().allocatedBytes();
         deleteMost(storage, model);
-        long given = reclaimAll(storage);
+        long reclaimedBytes = reclaimAll(storage);
         model.assertHeldBy(storage, TABLES);
         assertThat(storage.size().allocatedBytes()).isLessThan(before / 2);
-        assertThat(given).as("bytes that reclaimSpace reported as freed").isGreaterThan(before / 4);
+        assertThat(reclaimedBytes)
+                .as("bytes that reclaimSpace reported as freed")
+                .isGreaterThan(before / 4);
         put(storage, META, "still", "writable");
         storage.close();
         StateMachineStorage again = open();
@@ -147,8 +149,8 @@ abstract class SpaceRules extends Rules {
         Model model = fill(storage, new Model());
         long before = storage.size().allocatedBytes();
         deleteMost(storage, model);
-        for (int asked = 0; asked < 3; asked++) {
-            AtomicInteger left = new AtomicInteger(asked);
+        for (int polls = 0; polls < 3; polls++) {
+            AtomicInteger left = new AtomicInteger(polls);
             assertThat(storage.reclaimSpace(STEP_BYTES, () -> left.getAndDecrement() <= 0))
                     .isNotNegative();
             model.assertHeldBy(storage, TABLES);
@@ -184,8 +186,8 @@ abstract class SpaceRules extends Rules {
         assertThat(storage.rewrite(() -> true))
                 .as("the result of a cancelled rewrite")
                 .isFalse();
-        AtomicInteger asked = new AtomicInteger();
-        storage.rewrite(() -> asked.incrementAndGet() > 1);
+        AtomicInteger polls = new AtomicInteger();
+        storage.rewrite(() -> polls.incrementAndGet() > 1);
         model.assertHeldBy(storage, TABLES);
 
         boolean done = storage.rewrite(() -> false);
@@ -282,12 +284,12 @@ abstract class SpaceRules extends Rules {
     private static long reclaimAll(StateMachineStorage storage) throws StorageException {
         long sum = 0;
         for (int step = 0; step < STEPS_MAX; step++) {
-            long given = storage.reclaimSpace(STEP_BYTES);
-            assertThat(given).isNotNegative();
-            if (given == 0) {
+            long reclaimedBytes = storage.reclaimSpace(STEP_BYTES);
+            assertThat(reclaimedBytes).isNotNegative();
+            if (reclaimedBytes == 0) {
                 return sum;
             }
-            sum += given;
+            sum += reclaimedBytes;
         }
         throw new AssertionError("reclaimSpace did not return 0 within " + STEPS_MAX + " steps");
     }

@@ -21,7 +21,7 @@ abstract class ThreadRules extends Rules {
     private static final int ROWS = 200;
     private static final int READERS = 6;
     private static final int GENERATIONS_MIN = 150;
-    private static final int MEETINGS_MIN = 150;
+    private static final int OVERLAPS_MIN = 150;
 
     ThreadRules(BackendUnderTest backend) {
         super(backend);
@@ -34,15 +34,15 @@ abstract class ThreadRules extends Rules {
         AtomicLong committed = new AtomicLong();
         // Counts the views in which a reader saw a new generation, which proves an overlap with the writer. Counting
         // all views would not: on a busy machine, a reader opens hundreds while the writer waits for a CPU.
-        Semaphore meetings = new Semaphore(0);
+        Semaphore overlaps = new Semaphore(0);
         try (Workers workers = new Workers()) {
             for (int i = 0; i < READERS; i++) {
-                workers.start(() -> readGenerations(storage, committed, meetings, workers));
+                workers.start(() -> readGenerations(storage, committed, overlaps, workers));
             }
             for (int generation = 1; !workers.stopped(); generation++) {
                 writeGeneration(storage, generation);
                 committed.set(generation);
-                if (generation >= GENERATIONS_MIN && meetings.availablePermits() >= MEETINGS_MIN) {
+                if (generation >= GENERATIONS_MIN && overlaps.availablePermits() >= OVERLAPS_MIN) {
                     return;
                 }
             }
@@ -58,7 +58,7 @@ abstract class ThreadRules extends Rules {
     }
 
     private static void readGenerations(
-            StateMachineStorage storage, AtomicLong committed, Semaphore meetings, Workers workers)
+            StateMachineStorage storage, AtomicLong committed, Semaphore overlaps, Workers workers)
             throws StorageException {
         long last = 0;
         while (!workers.stopped()) {
@@ -68,7 +68,7 @@ abstract class ThreadRules extends Rules {
                 assertThat(generation).as("a later view is not older").isGreaterThanOrEqualTo(Math.max(last, atLeast));
                 assertThat(onlyGeneration(view)).as("the same view again").isEqualTo(generation);
                 if (generation != last) {
-                    meetings.release();
+                    overlaps.release();
                 }
                 last = generation;
             }
@@ -113,9 +113,7 @@ abstract class ThreadRules extends Rules {
             tenths.or(new ReadsDuringCommit(storage, attempt).tenths());
         }
         assertThat(tenths.cardinality())
-                .as(
-                        "a commit must not block reads: tenths of its CPU time that contained a whole read: %s",
-                        tenths)
+                .as("a commit must not block reads: tenths of its CPU time that contained a whole read: %s", tenths)
                 .isEqualTo(ReadsDuringCommit.TENTHS);
     }
 
@@ -128,13 +126,13 @@ abstract class ThreadRules extends Rules {
             ReadView view = storage.openReadView();
             RowCursor cursor = view.scan(OTHER, bytes(), null);
             assertThat(cursor.next()).isTrue();
-            workers.runElsewhere(() -> {
+            workers.runOnOtherThread(() -> {
                 assertThat(get(view, OTHER, "a")).isEqualTo("1");
                 assertThat(cursor.key()).isEqualTo(bytes("a"));
                 assertThat(cursor.next()).isTrue();
             });
             assertThat(cursor.key()).isEqualTo(bytes("b"));
-            workers.runElsewhere(() -> {
+            workers.runOnOtherThread(() -> {
                 cursor.close();
                 view.close();
             });
@@ -176,11 +174,11 @@ abstract class ThreadRules extends Rules {
         try (Workers workers = new Workers()) {
             for (int i = 0; i < 10; i++) {
                 String value = "v" + i;
-                workers.runElsewhere(() -> put(storage, OTHER, "k", value));
+                workers.runOnOtherThread(() -> put(storage, OTHER, "k", value));
                 assertThat(get(storage, OTHER, "k")).isEqualTo(value);
             }
-            workers.runElsewhere(storage::sync);
-            workers.runElsewhere(storage::close);
+            workers.runOnOtherThread(storage::sync);
+            workers.runOnOtherThread(storage::close);
         }
         assertThat(get(open(), OTHER, "k")).isEqualTo("v9");
     }

@@ -57,7 +57,7 @@ final class Workers implements AutoCloseable {
     }
 
     /** Runs {@code work} in another thread and waits for it. */
-    void runElsewhere(Work work) {
+    void runOnOtherThread(Work work) {
         await(submitted(work));
     }
 

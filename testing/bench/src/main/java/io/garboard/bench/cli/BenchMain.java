@@ -1,6 +1,6 @@
 package io.garboard.bench.cli;
 
-import io.garboard.bench.load.WrongAnswerException;
+import io.garboard.bench.load.WrongResponseException;
 import io.garboard.bench.report.Comparison;
 import io.garboard.bench.report.Figure;
 import io.garboard.bench.report.JsonReport;
@@ -36,7 +36,7 @@ public final class BenchMain {
         }
         try {
             run(options);
-        } catch (IOException | WrongAnswerException e) {
+        } catch (IOException | WrongResponseException e) {
             System.err.println("garboard bench: " + e.getMessage());
             System.exit(1);
         }

@@ -3,7 +3,7 @@ package io.garboard.bench.cli;
 import io.garboard.bench.report.Comparison;
 import io.garboard.bench.report.TextReport;
 import io.garboard.bench.server.Cluster;
-import io.garboard.bench.server.RunningElsewhere;
+import io.garboard.bench.server.ExternalServers;
 import io.garboard.bench.server.ServerKind;
 import io.garboard.bench.server.Servers;
 import io.garboard.bench.workload.Figures;
@@ -68,7 +68,7 @@ final class Benchmark {
 
     private Servers start(ServerKind kind, int members) throws IOException, InterruptedException {
         return kind.isExternal()
-                ? RunningElsewhere.at(kind.urls())
+                ? ExternalServers.at(kind.urls())
                 : Cluster.start(kind, members, options.tls(), Path.of(options.directory()));
     }
 

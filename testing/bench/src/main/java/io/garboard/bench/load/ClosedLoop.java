@@ -18,13 +18,13 @@ import org.jspecify.annotations.Nullable;
 public final class ClosedLoop implements CallListener, AutoCloseable {
 
     private static final long POLL_MILLIS = 1000;
-    private static final long ANSWER_TIMEOUT_NANOS = 120_000_000_000L;
+    private static final long RESPONSE_TIMEOUT_NANOS = 120_000_000_000L;
 
     private final GrpcClient client;
     private final int slots;
     private final Requests requests;
     private final long[] sentNanos;
-    private final boolean[] answered;
+    private final boolean[] responded;
     private final Histogram latencies = Latencies.histogram();
     private long completed;
     private long budget;
@@ -46,7 +46,7 @@ public final class ClosedLoop implements CallListener, AutoCloseable {
         this.slots = slots;
         this.requests = requests;
         this.sentNanos = new long[slots];
-        this.answered = new boolean[slots];
+        this.responded = new boolean[slots];
     }
 
     /** Runs {@code operations} calls without recording them. */
@@ -94,7 +94,7 @@ public final class ClosedLoop implements CallListener, AutoCloseable {
 
     /** Continues the current run until the deadline, then waits for the calls in flight. */
     public void finish(long deadlineNanos) throws IOException {
-        long timeout = Math.max(deadlineNanos, System.nanoTime()) + ANSWER_TIMEOUT_NANOS;
+        long timeout = Math.max(deadlineNanos, System.nanoTime()) + RESPONSE_TIMEOUT_NANOS;
         while (open > 0) {
             long now = System.nanoTime();
             if (now >= deadlineNanos) {
@@ -121,7 +121,7 @@ public final class ClosedLoop implements CallListener, AutoCloseable {
     private void send(int slot) {
         budget--;
         open++;
-        answered[slot] = false;
+        responded[slot] = false;
         Request request = requests.next(slot);
         sentNanos[slot] = System.nanoTime();
         client.call(slot % client.connectionCount(), request.method(), slot, request.message());
@@ -129,14 +129,14 @@ public final class ClosedLoop implements CallListener, AutoCloseable {
 
     @Override
     public void message(int slot, byte[] buffer, int offset, int length) {
-        answered[slot] = true;
-        requests.answered(slot, buffer, offset, length);
+        responded[slot] = true;
+        requests.onResponse(slot, buffer, offset, length);
     }
 
     @Override
     public void closed(int slot, int grpcStatus, String grpcMessage) {
         open--;
-        if (grpcStatus != 0 || !answered[slot]) {
+        if (grpcStatus != 0 || !responded[slot]) {
             failure = "a call failed with status " + grpcStatus + ": " + grpcMessage;
             return;
         }

@@ -9,7 +9,7 @@ public interface Requests {
     /**
      * Validates a response as far as is cheap, since measuring incorrect responses would be meaningless.
      *
-     * @throws WrongAnswerException if the response does not match the request
+     * @throws WrongResponseException if the response does not match the request
      */
-    void answered(int slot, byte[] buffer, int offset, int length);
+    void onResponse(int slot, byte[] buffer, int offset, int length);
 }

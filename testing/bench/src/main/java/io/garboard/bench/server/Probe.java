@@ -27,7 +27,7 @@ public final class Probe {
     private Probe() {}
 
     /** Returns whether a linearizable read succeeds. Sleeps briefly after a failure, so callers can loop on it. */
-    static boolean answers(InetSocketAddress member, @Nullable SSLContext tls) throws InterruptedException {
+    static boolean isServing(InetSocketAddress member, @Nullable SSLContext tls) throws InterruptedException {
         try {
             ask(member, tls, RpcMethod.RANGE, READ);
             return true;
@@ -61,26 +61,26 @@ public final class Probe {
             RpcMethod method,
             byte[] message)
             throws IOException {
-        Answer answer = new Answer();
-        try (GrpcClient client = new GrpcClient(List.of(member), tls, token, 1, answer)) {
+        Response response = new Response();
+        try (GrpcClient client = new GrpcClient(List.of(member), tls, token, 1, response)) {
             client.call(0, method, 0, message);
             long deadline = System.nanoTime() + TIMEOUT_NANOS;
-            while (!answer.over) {
+            while (!response.done) {
                 client.poll(TIMEOUT_NANOS / 1_000_000);
                 if (System.nanoTime() > deadline) {
                     throw new IOException(member + " does not respond");
                 }
             }
         }
-        if (answer.status != 0) {
-            throw new IOException(method + " failed with status " + answer.status);
+        if (response.status != 0) {
+            throw new IOException(method + " failed with status " + response.status);
         }
-        return answer.bytes;
+        return response.bytes;
     }
 
-    private static final class Answer implements CallListener {
+    private static final class Response implements CallListener {
         private byte[] bytes = new byte[0];
-        private boolean over;
+        private boolean done;
         private int status;
 
         @Override
@@ -90,7 +90,7 @@ public final class Probe {
 
         @Override
         public void closed(int tag, int grpcStatus, String grpcMessage) {
-            over = true;
+            done = true;
             status = grpcStatus;
         }
     }

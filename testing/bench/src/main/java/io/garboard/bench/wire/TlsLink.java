@@ -36,14 +36,14 @@ final class TlsLink implements Link {
         parameters.setApplicationProtocols(new String[] {"h2"});
         engine.setSSLParameters(parameters);
         TlsLink link = new TlsLink(channel, engine);
-        link.shakeHands();
+        link.performHandshake();
         if (!"h2".equals(engine.getApplicationProtocol())) {
             throw new IOException("the server does not speak HTTP/2 over TLS");
         }
         return link;
     }
 
-    private void shakeHands() throws IOException {
+    private void performHandshake() throws IOException {
         engine.beginHandshake();
         ByteBuffer nothing = ByteBuffer.allocate(0);
         while (engine.getHandshakeStatus() != SSLEngineResult.HandshakeStatus.NOT_HANDSHAKING) {

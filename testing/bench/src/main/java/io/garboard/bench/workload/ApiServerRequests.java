@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import io.garboard.bench.load.Request;
 import io.garboard.bench.load.Requests;
-import io.garboard.bench.load.WrongAnswerException;
+import io.garboard.bench.load.WrongResponseException;
 import io.garboard.bench.wire.RpcMethod;
 import io.garboard.etcd.rpc.RangeRequest;
 import io.garboard.etcd.rpc.RangeResponse;
@@ -106,14 +106,14 @@ final class ApiServerRequests implements Requests {
     }
 
     @Override
-    public void answered(int slot, byte[] buffer, int offset, int length) {
+    public void onResponse(int slot, byte[] buffer, int offset, int length) {
         if (asked[slot] == Kind.WRITE) {
             revisions[slot] = ApiServerTxns.revisionOfSuccess(buffer, offset, length);
             return;
         }
         int rows = WireScan.count(RangeResponse.KVS_FIELD_NUMBER, buffer, offset, length);
         if (asked[slot] == Kind.READ ? rows != 1 : rows == 0 || rows > PAGE_KEYS) {
-            throw new WrongAnswerException("a " + asked[slot] + " has " + rows + " rows");
+            throw new WrongResponseException("a " + asked[slot] + " has " + rows + " rows");
         }
     }
 }

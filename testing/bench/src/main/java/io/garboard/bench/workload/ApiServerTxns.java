@@ -2,7 +2,7 @@ package io.garboard.bench.workload;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.garboard.bench.load.WrongAnswerException;
+import io.garboard.bench.load.WrongResponseException;
 import io.garboard.etcd.rpc.Compare;
 import io.garboard.etcd.rpc.DeleteRangeRequest;
 import io.garboard.etcd.rpc.PutRequest;
@@ -55,11 +55,12 @@ final class ApiServerTxns {
         try {
             TxnResponse response = TxnResponse.parser().parseFrom(ByteBuffer.wrap(buffer, offset, length));
             if (!response.getSucceeded() || response.getResponsesCount() != 1) {
-                throw new WrongAnswerException("a transaction's comparison failed, although its key has no other writer");
+                throw new WrongResponseException(
+                        "a transaction's comparison failed, although its key has no other writer");
             }
             return response.getHeader().getRevision();
         } catch (InvalidProtocolBufferException e) {
-            throw new WrongAnswerException("the server's TxnResponse cannot be decoded: " + e.getMessage());
+            throw new WrongResponseException("the server's TxnResponse cannot be decoded: " + e.getMessage());
         }
     }
 }

@@ -39,7 +39,7 @@ final class ApiServerWorkload implements Workload {
             long putBytes = requests.putBytes();
             LoadResult load = drive(session.durationNanos(), watchers, loop);
             Figures figures = measurement.end("", load, requests.putBytes() - putBytes);
-            watchers.mustHaveHeard();
+            watchers.requireEvents();
             return List.of(figures);
         }
     }

@@ -31,11 +31,11 @@ final class DefragmentWorkload implements Workload {
     @Override
     public List<Figures> run(Session session) throws IOException {
         Disturbance.prepare(session, session.scaled(OBJECTS), session.scaled(OBJECTS), session.valueSizeBytes());
-        return Disturbance.measure(session, RpcMethod.DEFRAGMENT, () -> leaveHoles(session));
+        return Disturbance.measure(session, RpcMethod.DEFRAGMENT, () -> createFreeSpace(session));
     }
 
     /** Creates free space just before Defragment, as puts would reuse it. Returns the empty Defragment request. */
-    private static byte[] leaveHoles(Session session) throws IOException {
+    private static byte[] createFreeSpace(Session session) throws IOException {
         int objects = session.scaled(OBJECTS);
         Disturbance.prepare(session, REVISIONS_EACH * objects, objects, session.valueSizeBytes());
         OneCall.alone(session, RpcMethod.COMPACT, CompactWorkload.everything(session));

@@ -22,7 +22,7 @@ final class GuardedUpdates implements Requests {
     }
 
     @Override
-    public void answered(int slot, byte[] buffer, int offset, int length) {
+    public void onResponse(int slot, byte[] buffer, int offset, int length) {
         revisions[slot] = ApiServerTxns.revisionOfSuccess(buffer, offset, length);
     }
 }

@@ -2,7 +2,7 @@ package io.garboard.bench.workload;
 
 import io.garboard.bench.load.Latencies;
 import io.garboard.bench.load.LoadResult;
-import io.garboard.bench.load.WrongAnswerException;
+import io.garboard.bench.load.WrongResponseException;
 import io.garboard.bench.wire.CallListener;
 import io.garboard.bench.wire.GrpcClient;
 import io.garboard.bench.wire.RpcMethod;
@@ -71,7 +71,7 @@ final class KeepAliveLoad implements CallListener, AutoCloseable {
         long id = WireScan.varint(LeaseKeepAliveResponse.ID_FIELD_NUMBER, buffer, offset, length);
         long ttl = WireScan.varint(LeaseKeepAliveResponse.TTL_FIELD_NUMBER, buffer, offset, length);
         if (id != asked[slot] || ttl != ttlSeconds) {
-            throw new WrongAnswerException("keep-alive of lease " + asked[slot] + " has id " + id + ", TTL " + ttl);
+            throw new WrongResponseException("keep-alive of lease " + asked[slot] + " has id " + id + ", TTL " + ttl);
         }
         Latencies.record(latencies, System.nanoTime() - sentNanos[slot]);
         completed++;
@@ -83,7 +83,7 @@ final class KeepAliveLoad implements CallListener, AutoCloseable {
 
     @Override
     public void closed(int tag, int grpcStatus, String grpcMessage) {
-        throw new WrongAnswerException("a keep-alive ended with status " + grpcStatus + ": " + grpcMessage);
+        throw new WrongResponseException("a keep-alive ended with status " + grpcStatus + ": " + grpcMessage);
     }
 
     @Override

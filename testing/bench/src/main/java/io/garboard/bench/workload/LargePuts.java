@@ -28,7 +28,7 @@ final class LargePuts implements Requests {
     }
 
     @Override
-    public void answered(int slot, byte[] buffer, int offset, int length) {
-        puts.answered(slot, buffer, offset, length);
+    public void onResponse(int slot, byte[] buffer, int offset, int length) {
+        puts.onResponse(slot, buffer, offset, length);
     }
 }

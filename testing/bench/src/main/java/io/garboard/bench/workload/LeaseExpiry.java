@@ -3,7 +3,7 @@ package io.garboard.bench.workload;
 import com.google.protobuf.ByteString;
 import io.garboard.bench.load.Latencies;
 import io.garboard.bench.load.LoadResult;
-import io.garboard.bench.load.WrongAnswerException;
+import io.garboard.bench.load.WrongResponseException;
 import io.garboard.bench.wire.CallListener;
 import io.garboard.bench.wire.GrpcClient;
 import io.garboard.bench.wire.RpcMethod;
@@ -85,10 +85,10 @@ final class LeaseExpiry implements CallListener, AutoCloseable {
             created = true;
             return;
         }
-        heard(buffer, offset, length);
+        onEvents(buffer, offset, length);
     }
 
-    private void heard(byte[] buffer, int offset, int length) {
+    private void onEvents(byte[] buffer, int offset, int length) {
         long now = System.nanoTime();
         try {
             for (var event :
@@ -101,14 +101,14 @@ final class LeaseExpiry implements CallListener, AutoCloseable {
                 }
             }
         } catch (com.google.protobuf.InvalidProtocolBufferException e) {
-            throw new WrongAnswerException("the server's WatchResponse cannot be decoded: " + e.getMessage());
+            throw new WrongResponseException("the server's WatchResponse cannot be decoded: " + e.getMessage());
         }
     }
 
     @Override
     public void closed(int tag, int grpcStatus, String grpcMessage) {
         if (grpcStatus != 0) {
-            throw new WrongAnswerException("a call ended with status " + grpcStatus + ": " + grpcMessage);
+            throw new WrongResponseException("a call ended with status " + grpcStatus + ": " + grpcMessage);
         }
         if (tag >= PUT_TAGS) {
             attached++;

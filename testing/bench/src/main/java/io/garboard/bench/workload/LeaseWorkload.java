@@ -4,7 +4,7 @@ import io.garboard.bench.load.ClosedLoop;
 import io.garboard.bench.load.LoadResult;
 import io.garboard.bench.load.Request;
 import io.garboard.bench.load.Requests;
-import io.garboard.bench.load.WrongAnswerException;
+import io.garboard.bench.load.WrongResponseException;
 import io.garboard.bench.wire.RpcMethod;
 import io.garboard.etcd.rpc.LeaseGrantRequest;
 import io.garboard.etcd.rpc.LeaseGrantResponse;
@@ -74,11 +74,11 @@ final class LeaseWorkload implements Workload {
         }
 
         @Override
-        public void answered(int slot, byte[] buffer, int offset, int length) {
+        public void onResponse(int slot, byte[] buffer, int offset, int length) {
             long id = WireScan.varint(LeaseGrantResponse.ID_FIELD_NUMBER, buffer, offset, length);
             long ttl = WireScan.varint(LeaseGrantResponse.TTL_FIELD_NUMBER, buffer, offset, length);
             if (id <= 0 || ttl != ttlSeconds) {
-                throw new WrongAnswerException("a grant has id " + id + " and " + ttl + " seconds");
+                throw new WrongResponseException("a grant has id " + id + " and " + ttl + " seconds");
             }
         }
     }

@@ -12,13 +12,13 @@ final class OneCall implements CallListener, AutoCloseable {
     private static final long ROUND_MILLIS = 1000;
 
     private final GrpcClient client;
-    private final String what;
+    private final String methodPath;
     private long receivedBytes;
-    private boolean over;
+    private boolean done;
     private @Nullable String failure;
 
     OneCall(Session session, RpcMethod method, byte[] message) throws IOException {
-        this.what = method.path();
+        this.methodPath = method.path();
         this.client = session.client(1, this);
         client.call(0, method, 0, message);
     }
@@ -26,7 +26,7 @@ final class OneCall implements CallListener, AutoCloseable {
     /** Makes a call and blocks until it ends. Returns the total size of its response messages, in bytes. */
     static long alone(Session session, RpcMethod method, byte[] message) throws IOException {
         try (OneCall call = new OneCall(session, method, message)) {
-            while (!call.look(ROUND_MILLIS)) {
+            while (!call.pollFor(ROUND_MILLIS)) {
                 // Keep polling until the call ends.
             }
             return call.receivedBytes;
@@ -35,15 +35,15 @@ final class OneCall implements CallListener, AutoCloseable {
 
     /** Processes pending I/O without blocking, and returns whether the call has ended. */
     boolean poll() throws IOException {
-        return look(0);
+        return pollFor(0);
     }
 
-    private boolean look(long timeoutMillis) throws IOException {
+    private boolean pollFor(long timeoutMillis) throws IOException {
         client.poll(timeoutMillis);
         if (failure != null) {
-            throw new IOException(what + " failed: " + failure);
+            throw new IOException(methodPath + " failed: " + failure);
         }
-        return over;
+        return done;
     }
 
     @Override
@@ -53,7 +53,7 @@ final class OneCall implements CallListener, AutoCloseable {
 
     @Override
     public void closed(int tag, int grpcStatus, String grpcMessage) {
-        over = true;
+        done = true;
         if (grpcStatus != 0) {
             failure = "status " + grpcStatus + ": " + grpcMessage;
         }

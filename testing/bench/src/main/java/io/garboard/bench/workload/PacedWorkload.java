@@ -2,7 +2,7 @@ package io.garboard.bench.workload;
 
 import io.garboard.bench.load.Latencies;
 import io.garboard.bench.load.LoadResult;
-import io.garboard.bench.load.WrongAnswerException;
+import io.garboard.bench.load.WrongResponseException;
 import io.garboard.bench.wire.CallListener;
 import io.garboard.bench.wire.GrpcClient;
 import io.garboard.bench.wire.RpcMethod;
@@ -87,7 +87,7 @@ final class PacedWorkload implements Workload {
         @Override
         public void closed(int tag, int grpcStatus, String grpcMessage) {
             if (grpcStatus != 0) {
-                throw new WrongAnswerException("a put failed with status " + grpcStatus + ": " + grpcMessage);
+                throw new WrongResponseException("a put failed with status " + grpcStatus + ": " + grpcMessage);
             }
             Latencies.record(latencies, System.nanoTime() - Objects.requireNonNull(sentNanos.remove(tag)));
         }

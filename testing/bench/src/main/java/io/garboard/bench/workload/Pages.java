@@ -3,7 +3,7 @@ package io.garboard.bench.workload;
 import com.google.protobuf.ByteString;
 import io.garboard.bench.load.Request;
 import io.garboard.bench.load.Requests;
-import io.garboard.bench.load.WrongAnswerException;
+import io.garboard.bench.load.WrongResponseException;
 import io.garboard.bench.wire.RpcMethod;
 import io.garboard.etcd.rpc.RangeRequest;
 import io.garboard.etcd.rpc.RangeResponse;
@@ -38,12 +38,12 @@ final class Pages implements Requests {
     }
 
     @Override
-    public void answered(int slot, byte[] buffer, int offset, int length) {
+    public void onResponse(int slot, byte[] buffer, int offset, int length) {
         int rows = WireScan.count(RangeResponse.KVS_FIELD_NUMBER, buffer, offset, length);
         long more = WireScan.varint(RangeResponse.MORE_FIELD_NUMBER, buffer, offset, length);
         long count = WireScan.varint(RangeResponse.COUNT_FIELD_NUMBER, buffer, offset, length);
         if (rows != limit || more != 1 || count <= limit || length < (long) rows * valueSizeBytes) {
-            throw new WrongAnswerException("a page has %d rows, more %d, count %d (expected: %d rows and more)"
+            throw new WrongResponseException("a page has %d rows, more %d, count %d (expected: %d rows and more)"
                     .formatted(rows, more, count, limit));
         }
     }

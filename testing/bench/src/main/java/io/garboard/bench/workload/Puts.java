@@ -5,7 +5,7 @@ import com.google.protobuf.CodedOutputStream;
 import io.garboard.bench.load.ClosedLoop;
 import io.garboard.bench.load.Request;
 import io.garboard.bench.load.Requests;
-import io.garboard.bench.load.WrongAnswerException;
+import io.garboard.bench.load.WrongResponseException;
 import io.garboard.bench.wire.RpcMethod;
 import io.garboard.etcd.rpc.PutRequest;
 import java.io.IOException;
@@ -58,13 +58,13 @@ final class Puts implements Requests {
     }
 
     @Override
-    public void answered(int slot, byte[] buffer, int offset, int length) {
+    public void onResponse(int slot, byte[] buffer, int offset, int length) {
         check(buffer, offset, length);
     }
 
     static void check(byte[] buffer, int offset, int length) {
         if (WireScan.count(HEADER_FIELD, buffer, offset, length) != 1) {
-            throw new WrongAnswerException("a put's response has no header");
+            throw new WrongResponseException("a put's response has no header");
         }
     }
 }

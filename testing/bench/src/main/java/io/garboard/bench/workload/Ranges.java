@@ -2,7 +2,7 @@ package io.garboard.bench.workload;
 
 import io.garboard.bench.load.Request;
 import io.garboard.bench.load.Requests;
-import io.garboard.bench.load.WrongAnswerException;
+import io.garboard.bench.load.WrongResponseException;
 import io.garboard.bench.wire.RpcMethod;
 import io.garboard.etcd.rpc.RangeRequest;
 import io.garboard.etcd.rpc.RangeResponse;
@@ -29,11 +29,11 @@ record Ranges(Supplier<byte[]> next, int rows, long count, int rowBytes) impleme
     }
 
     @Override
-    public void answered(int slot, byte[] buffer, int offset, int length) {
+    public void onResponse(int slot, byte[] buffer, int offset, int length) {
         int actualRows = WireScan.count(RangeResponse.KVS_FIELD_NUMBER, buffer, offset, length);
         long actualCount = WireScan.varint(RangeResponse.COUNT_FIELD_NUMBER, buffer, offset, length);
         if (actualRows != rows || actualCount != count || length < (long) rows * rowBytes) {
-            throw new WrongAnswerException("a range has %d rows, count %d and %d bytes (expected: %d rows, count %d)"
+            throw new WrongResponseException("a range has %d rows, count %d and %d bytes (expected: %d rows, count %d)"
                     .formatted(actualRows, actualCount, length, rows, count));
         }
     }

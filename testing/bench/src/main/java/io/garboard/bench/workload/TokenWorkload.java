@@ -17,7 +17,7 @@ final class TokenWorkload implements Workload {
 
     private static final int TURNS = 10;
     /** Each turn opens new connections, so it first warms up for the measuring time divided by this number. */
-    private static final int SHARE_OF_WARM_UP = 8;
+    private static final int WARM_UP_DIVISOR = 8;
 
     @Override
     public String name() {
@@ -54,7 +54,7 @@ final class TokenWorkload implements Workload {
     private static Figures measure(Session session, Requests puts, String part, @Nullable String token)
             throws IOException {
         try (ClosedLoop loop = session.loop(token, puts)) {
-            loop.run(session.durationNanos() / SHARE_OF_WARM_UP);
+            loop.run(session.durationNanos() / WARM_UP_DIVISOR);
             Measurement measurement = Measurement.start(session);
             LoadResult load = loop.run(session.durationNanos());
             return measurement.end(part, load, load.operations() * session.valueSizeBytes());

@@ -22,7 +22,7 @@ record UnaryWorkload(
         RequestsFactory factory)
         implements Workload {
 
-    private static final int FEW = 8;
+    private static final int LOW_CONCURRENCY = 8;
     private static final int SLOTS_OF_WARM_UP = 64;
 
     interface RequestsFactory {
@@ -34,7 +34,7 @@ record UnaryWorkload(
         if (preparedKeys > 0) {
             Puts.prepare(session, session.scaled(preparedKeys), session.valueSizeBytes());
         }
-        heat(session);
+        warmUpWithPuts(session);
         try (ClosedLoop loop = session.loop(factory.create(session))) {
             return List.of(measure(session, loop, "", puts ? session.valueSizeBytes() : 0));
         }
@@ -44,8 +44,8 @@ record UnaryWorkload(
      * Before a run with few requests in flight, warms the server up with many concurrent puts. Otherwise a JIT-compiled
      * server would stay cold for minutes. Both compared servers get this warm-up.
      */
-    private static void heat(Session session) throws IOException {
-        if (session.inFlight() < FEW) {
+    private static void warmUpWithPuts(Session session) throws IOException {
+        if (session.inFlight() < LOW_CONCURRENCY) {
             try (ClosedLoop loop = session.loop(SLOTS_OF_WARM_UP, Workloads.puts(session))) {
                 loop.run(session.warmUpNanos());
             }

@@ -2,7 +2,7 @@ package io.garboard.bench.workload;
 
 import io.garboard.bench.load.Latencies;
 import io.garboard.bench.load.LoadResult;
-import io.garboard.bench.load.WrongAnswerException;
+import io.garboard.bench.load.WrongResponseException;
 import io.garboard.bench.wire.CallListener;
 import io.garboard.bench.wire.GrpcClient;
 import io.garboard.bench.wire.RpcMethod;
@@ -83,7 +83,7 @@ final class WatchFanoutWorkload implements Workload {
             long wanted = sent * watchers;
             Waiting.until(client, () -> events >= wanted && acknowledged == sent, "the last events");
             if (events != wanted) {
-                throw new WrongAnswerException(events + " events (expected: " + wanted + ")");
+                throw new WrongResponseException(events + " events (expected: " + wanted + ")");
             }
             return LoadResult.of(events - before, System.nanoTime() - start, latencies);
         }
@@ -112,7 +112,7 @@ final class WatchFanoutWorkload implements Workload {
         @Override
         public void closed(int tag, int grpcStatus, String grpcMessage) {
             if (tag != PUT_TAG || grpcStatus != 0) {
-                throw new WrongAnswerException("a call ended with status " + grpcStatus + ": " + grpcMessage);
+                throw new WrongResponseException("a call ended with status " + grpcStatus + ": " + grpcMessage);
             }
             acknowledged++;
         }

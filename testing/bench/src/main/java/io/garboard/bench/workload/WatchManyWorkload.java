@@ -3,7 +3,7 @@ package io.garboard.bench.workload;
 import com.google.protobuf.ByteString;
 import io.garboard.bench.load.Latencies;
 import io.garboard.bench.load.LoadResult;
-import io.garboard.bench.load.WrongAnswerException;
+import io.garboard.bench.load.WrongResponseException;
 import io.garboard.bench.wire.CallListener;
 import io.garboard.bench.wire.GrpcClient;
 import io.garboard.bench.wire.RpcMethod;
@@ -146,7 +146,7 @@ final class WatchManyWorkload implements Workload {
             int events = WireScan.count(WatchResponse.EVENTS_FIELD_NUMBER, buffer, offset, length);
             int key = (int) WireScan.varint(WatchResponse.WATCH_ID_FIELD_NUMBER, buffer, offset, length) - 1;
             if (events != 1 || key < 0 || key >= watchers || outstanding[key] == 0) {
-                throw new WrongAnswerException("watcher " + (key + 1) + " received " + events + " events");
+                throw new WrongResponseException("watcher " + (key + 1) + " received " + events + " events");
             }
             arrived(key);
         }
@@ -154,7 +154,7 @@ final class WatchManyWorkload implements Workload {
         @Override
         public void closed(int tag, int grpcStatus, String grpcMessage) {
             if (tag < PUT_TAGS || grpcStatus != 0) {
-                throw new WrongAnswerException("a call ended with status " + grpcStatus + ": " + grpcMessage);
+                throw new WrongResponseException("a call ended with status " + grpcStatus + ": " + grpcMessage);
             }
             arrived(tag - PUT_TAGS);
         }

@@ -1,7 +1,7 @@
 package io.garboard.bench.workload;
 
 import com.google.protobuf.ByteString;
-import io.garboard.bench.load.WrongAnswerException;
+import io.garboard.bench.load.WrongResponseException;
 import io.garboard.bench.wire.CallListener;
 import io.garboard.bench.wire.GrpcClient;
 import io.garboard.bench.wire.RpcMethod;
@@ -44,9 +44,9 @@ final class Watchers implements CallListener, AutoCloseable {
         client.poll(0);
     }
 
-    void mustHaveHeard() {
+    void requireEvents() {
         if (events < count) {
-            throw new WrongAnswerException(count + " watchers received only " + events + " events");
+            throw new WrongResponseException(count + " watchers received only " + events + " events");
         }
     }
 
@@ -60,7 +60,7 @@ final class Watchers implements CallListener, AutoCloseable {
 
     @Override
     public void closed(int tag, int grpcStatus, String grpcMessage) {
-        throw new WrongAnswerException("a watch ended with status " + grpcStatus + ": " + grpcMessage);
+        throw new WrongResponseException("a watch ended with status " + grpcStatus + ": " + grpcMessage);
     }
 
     @Override

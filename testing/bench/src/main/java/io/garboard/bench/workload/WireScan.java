@@ -1,6 +1,6 @@
 package io.garboard.bench.workload;
 
-import io.garboard.bench.load.WrongAnswerException;
+import io.garboard.bench.load.WrongResponseException;
 
 /**
  * Reads fields of an encoded protobuf message without parsing all of it. A client that parsed lists of 10,000 objects
@@ -56,10 +56,10 @@ final class WireScan {
             case FIXED64 -> at += 8;
             case LENGTH_DELIMITED -> skip((int) readVarint());
             case FIXED32 -> at += 4;
-            default -> throw new WrongAnswerException("a response has a field of wire type " + (tag & 7));
+            default -> throw new WrongResponseException("a response has a field of wire type " + (tag & 7));
         }
         if (at > end) {
-            throw new WrongAnswerException("a response is cut short");
+            throw new WrongResponseException("a response is cut short");
         }
         return tag >>> 3;
     }
@@ -77,6 +77,6 @@ final class WireScan {
                 return result;
             }
         }
-        throw new WrongAnswerException("a response has a broken varint");
+        throw new WrongResponseException("a response has a broken varint");
     }
 }

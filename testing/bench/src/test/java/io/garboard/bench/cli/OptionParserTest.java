@@ -17,7 +17,7 @@ class OptionParserTest {
     }
 
     @Test
-    void withoutFlagsItIsThisGarboardAloneAndEverything() {
+    void defaultIsAllWorkloadsOnThisGarboardAlone() {
         BenchOptions options = parse();
         assertThat(options.servers())
                 .containsExactly(new ServerKind(
@@ -110,7 +110,7 @@ class OptionParserTest {
     }
 
     @Test
-    void whatIsWrongIsSaid() {
+    void invalidOptionsAreRefusedWithTheReason() {
         refused("Unknown options: '--nonsense'", "--nonsense", "1");
         refused("Unmatched argument at index 0: 'x'", "x");
         refused("Missing required parameter for option '--runs'", "--runs");
@@ -131,7 +131,7 @@ class OptionParserTest {
     }
 
     @Test
-    void helpTellsOfEveryFlagAndWorkload() {
+    void helpListsEveryFlagAndWorkload() {
         assertThat(parse("--help").help()).isTrue();
         for (String flag : List.of(
                 "server",

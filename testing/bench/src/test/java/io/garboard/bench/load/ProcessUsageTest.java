@@ -25,7 +25,7 @@ class ProcessUsageTest {
 
     @Test
     @EnabledOnOs(value = OS.LINUX, disabledReason = "needs /proc")
-    void ourOwnIsThere() throws IOException {
+    void usageOfTheCurrentProcessIsAvailable() throws IOException {
         assertThat(ProcessUsage.ofClient().peakResidentBytes()).isPositive();
     }
 }

@@ -19,20 +19,21 @@ class TlsProbeTest {
         try (TestServer server = new TestServer(builder -> builder.https(0)
                 .tls(TlsKeyPair.of(
                         material.key().toFile(), material.certificate().toFile())))) {
-            RunningElsewhere servers = RunningElsewhere.at(
+            ExternalServers servers = ExternalServers.at(
                     List.of("https://127.0.0.1:" + server.address().getPort()));
             assertThat(Probe.status(servers).getVersion()).isEqualTo("test");
-            assertThat(Probe.answers(servers.addresses().get(0), servers.tls())).isTrue();
+            assertThat(Probe.isServing(servers.addresses().get(0), servers.tls()))
+                    .isTrue();
         }
     }
 
     @Test
-    void nobodyAnswersWhereNobodyListens() throws Exception {
+    void probeOfClosedPortFails() throws Exception {
         int port;
         try (TestServer server = new TestServer(builder -> builder.http(0))) {
             port = server.address().getPort();
         }
-        assertThat(Probe.answers(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), null))
+        assertThat(Probe.isServing(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), null))
                 .isFalse();
     }
 }

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 class GrpcClientTest {
 
     private final TestServer server = new TestServer(builder -> builder.http(0));
-    private final Answers answers = new Answers();
+    private final Responses answers = new Responses();
 
     @AfterEach
     void stop() {
@@ -122,7 +122,7 @@ class GrpcClientTest {
     }
 
     @Test
-    void aStreamThatIsResetIsHeardOfNoMore() throws IOException {
+    void resetStreamDeliversNoMoreCallbacks() throws IOException {
         try (GrpcClient client = connect(1)) {
             int stream = client.stream(0, RpcMethod.WATCH, 7, watch(1));
             client.reset(0, stream);
@@ -153,7 +153,7 @@ class GrpcClientTest {
                 .toByteArray();
     }
 
-    private static final class Answers implements CallListener {
+    private static final class Responses implements CallListener {
         private final Map<Integer, List<byte[]>> messages = new HashMap<>();
         private final Map<Integer, String> closed = new HashMap<>();
 

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import io.garboard.bench.load.WrongAnswerException;
+import io.garboard.bench.load.WrongResponseException;
 import io.garboard.etcd.mvcc.KeyValue;
 import io.garboard.etcd.rpc.PutRequest;
 import io.garboard.etcd.rpc.RangeResponse;
@@ -38,12 +38,13 @@ class WireScanTest {
     }
 
     @Test
-    void whatIsCutShortIsNoticed() {
+    void truncatedOrMalformedMessageIsDetected() {
         assertThatThrownBy(() -> WireScan.count(2, RESPONSE, 0, RESPONSE.length - 10))
-                .isInstanceOf(WrongAnswerException.class);
+                .isInstanceOf(WrongResponseException.class);
         byte[] broken = new byte[20];
         Arrays.fill(broken, (byte) 0xff);
-        assertThatThrownBy(() -> WireScan.count(2, broken, 0, broken.length)).isInstanceOf(WrongAnswerException.class);
+        assertThatThrownBy(() -> WireScan.count(2, broken, 0, broken.length))
+                .isInstanceOf(WrongResponseException.class);
     }
 
     @Test
@@ -65,17 +66,17 @@ class WireScanTest {
     }
 
     @Test
-    void anAnswerThatWasNotAskedForIsRefused() {
-        new Ranges(() -> new byte[0], 2, 300, 10).answered(0, RESPONSE, 0, RESPONSE.length);
+    void unexpectedResponseIsRefused() {
+        new Ranges(() -> new byte[0], 2, 300, 10).onResponse(0, RESPONSE, 0, RESPONSE.length);
         for (Ranges wrong : new Ranges[] {
             new Ranges(() -> new byte[0], 3, 300, 10),
             new Ranges(() -> new byte[0], 2, 301, 10),
             new Ranges(() -> new byte[0], 2, 300, 1000),
         }) {
-            assertThatThrownBy(() -> wrong.answered(0, RESPONSE, 0, RESPONSE.length))
-                    .isInstanceOf(WrongAnswerException.class);
+            assertThatThrownBy(() -> wrong.onResponse(0, RESPONSE, 0, RESPONSE.length))
+                    .isInstanceOf(WrongResponseException.class);
         }
-        assertThatThrownBy(() -> new Puts(ByteString.EMPTY, () -> 0).answered(0, new byte[0], 0, 0))
-                .isInstanceOf(WrongAnswerException.class);
+        assertThatThrownBy(() -> new Puts(ByteString.EMPTY, () -> 0).onResponse(0, new byte[0], 0, 0))
+                .isInstanceOf(WrongResponseException.class);
     }
 }

@@ -40,7 +40,7 @@ final class AttackConnection implements AutoCloseable {
 
     private final Http2Frames frames;
     private final SendWindows windows = new SendWindows();
-    private final Answers answers = new Answers();
+    private final Responses answers = new Responses();
     private int lastStream = -1;
 
     AttackConnection(int port, Reading reading) throws IOException {
@@ -59,7 +59,7 @@ final class AttackConnection implements AutoCloseable {
         }
     }
 
-    Answers answers() {
+    Responses answers() {
         return answers;
     }
 

@@ -169,7 +169,7 @@ class IdentityTest {
     }
 
     @Test
-    void nobodyGetsMoreThanFromEtcd() throws Exception {
+    void noIdentityGetsMoreAccessThanOnEtcd() throws Exception {
         Map<String, String> requests = new LinkedHashMap<>();
         REQUESTS.lines().map(line -> (line + " ").split(" +", 2)).forEach(row -> requests.put(row[0], row[1]));
         assertThat(requests.keySet())

@@ -102,7 +102,7 @@ class NoRightsTest {
     }
 
     @Test
-    void nothingIsSaidAndNothingIsDone() throws Exception {
+    void unauthorizedCallersReadAndChangeNothing() throws Exception {
         try (ServerProcess server = ServerProcess.launch(ServerKind.firstUnderTest(), "--bcrypt-cost=4");
                 EtcdClient client = server.connect()) {
             long lease = client.lease()

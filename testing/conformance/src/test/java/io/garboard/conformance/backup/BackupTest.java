@@ -89,7 +89,7 @@ class BackupTest {
     }
 
     @Test
-    void anyRevisionComesBack() throws Exception {
+    void anyRevisionCanBeRestored() throws Exception {
         Map<Long, Integer> hashes = new TreeMap<>();
         Instant middle = Instant.MIN;
         long beforeMiddle = 0;
@@ -293,7 +293,7 @@ class BackupTest {
 
     /** The named member saves though another one leads, and as long as it is away, the leader does. */
     @Test
-    void aMemberThatIsNamedSparesTheLeader() throws Exception {
+    void configuredWriterSavesBackupsInsteadOfTheLeader() throws Exception {
         Files.writeString(config(), Files.readString(config()) + "member: m2\n");
         try (ClusterProcesses cluster = ClusterProcesses.launch(KIND, 3, flag())) {
             ServerProcess named = cluster.member(2);

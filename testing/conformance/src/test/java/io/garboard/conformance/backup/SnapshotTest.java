@@ -55,13 +55,13 @@ class SnapshotTest {
 
     @ParameterizedTest
     @MethodSource("kinds")
-    void whatIsSavedHereStartsAnEtcd(ServerKind kind) throws Exception {
+    void garboardSnapshotRestoresIntoEtcd(ServerKind kind) throws Exception {
         goesOn(kind, ServerKind.ETCD);
     }
 
     @ParameterizedTest
     @MethodSource("kinds")
-    void whatAnEtcdHasSavedStartsHere(ServerKind kind) throws Exception {
+    void etcdSnapshotRestoresIntoGarboard(ServerKind kind) throws Exception {
         goesOn(ServerKind.ETCD, kind);
     }
 
@@ -127,7 +127,7 @@ class SnapshotTest {
 
     /** Whoever watches has to notice that the past is another one. */
     @Test
-    void revisionsCanBeginLater() throws Exception {
+    void restoreCanBumpTheRevision() throws Exception {
         Path file = directory.resolve("saved");
         long revision;
         try (ServerProcess source = ServerProcess.launch(ServerKind.firstUnderTest());

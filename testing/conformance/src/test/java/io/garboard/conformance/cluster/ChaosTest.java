@@ -27,7 +27,7 @@ class ChaosTest {
             Fault.FOLLOWER_STOPPED);
 
     @Test
-    void membersKeepTheirWordThroughEveryFault() throws Exception {
+    void consistencyGuaranteesHoldThroughEveryFault() throws Exception {
         long first = Long.getLong("seed", 1);
         for (long seed = first; seed < first + Integer.getInteger("seeds", 1); seed++) {
             run(seed, Clusters.mixed(Integer.getInteger("members", 3)));

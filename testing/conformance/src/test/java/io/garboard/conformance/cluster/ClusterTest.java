@@ -65,7 +65,7 @@ class ClusterTest {
 
     @ParameterizedTest
     @MethodSource("clusters")
-    void anOperatorsDay(List<ServerKind> kinds) throws Exception {
+    void clusterSupportsLeaderTransferAndMembershipChanges(List<ServerKind> kinds) throws Exception {
         try (ClusterProcesses cluster = ClusterProcesses.launch(kinds)) {
             everyMemberTakesWritesAndReads(cluster);
             endpointsTellTheSame(cluster);

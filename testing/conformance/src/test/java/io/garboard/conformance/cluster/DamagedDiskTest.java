@@ -58,7 +58,7 @@ class DamagedDiskTest {
     private final Set<String> keys = new TreeSet<>();
 
     @Test
-    void aDamagedLogIsMendedWithTheHelpOfTheOthers(@TempDir Path directory) throws Exception {
+    void corruptWalIsRepairedFromPeers(@TempDir Path directory) throws Exception {
         try (ClusterProcesses cluster = ClusterProcesses.launch(Clusters.mixed(3));
                 Prometheus prometheus = Prometheus.watching(directory, cluster.members())) {
             for (int round = 0; round < ROUNDS; round++) {
@@ -157,8 +157,8 @@ class DamagedDiskTest {
                 flipBits(segment);
             }
         }
-        Path engine = hurt.dataDirectory().resolve("member").resolve("storage");
-        try (Stream<Path> files = Files.list(engine)) {
+        Path backend = hurt.dataDirectory().resolve("member").resolve("storage");
+        try (Stream<Path> files = Files.list(backend)) {
             for (Path path : files.filter(DamagedDiskTest::hasPages).toList()) {
                 try (RandomAccessFile file = new RandomAccessFile(path.toFile(), "rw")) {
                     for (long page = 0; page + PAGE_BYTES <= file.length(); page += PAGE_BYTES) {
@@ -222,7 +222,7 @@ class DamagedDiskTest {
     }
 
     @Test
-    void aMemberThatIsAloneSaysWhatIsHurtAndHowToGoOn() throws Exception {
+    void singleMemberReportsCorruptionAndRecoverySteps() throws Exception {
         try (ServerProcess alone = ServerProcess.launch(ServerKind.GARBOARD_LMDB)) {
             put(alone, PUTS);
             // Its engine has everything when it is stopped in order, and its log nothing to add.
@@ -260,9 +260,9 @@ class DamagedDiskTest {
         }
     }
 
-    private void flipBitsOfValues(Path engine) throws IOException {
+    private void flipBitsOfValues(Path backend) throws IOException {
         int found = 0;
-        try (Stream<Path> files = Files.list(engine)) {
+        try (Stream<Path> files = Files.list(backend)) {
             for (Path path : files.filter(Files::isRegularFile).toList()) {
                 byte[] content = Files.readAllBytes(path);
                 try (RandomAccessFile file = new RandomAccessFile(path.toFile(), "rw")) {
@@ -277,7 +277,7 @@ class DamagedDiskTest {
                 }
             }
         }
-        assertThat(found).as("values in %s", engine).isPositive();
+        assertThat(found).as("values in %s", backend).isPositive();
     }
 
     private static List<Path> segments(ServerProcess member) throws IOException {

@@ -53,7 +53,7 @@ class DisasterTest {
     private volatile boolean loaded;
 
     @Test
-    void whatWasSavedIsBack() throws Exception {
+    void lostClusterIsRestoredFromEncryptedS3Backups() throws Exception {
         EncryptionFiles keys = new EncryptionFiles(directory);
         try (S3TestServer s3 = S3TestServer.start(directory.resolve("s3"))) {
             Path config = configure(s3, keys);

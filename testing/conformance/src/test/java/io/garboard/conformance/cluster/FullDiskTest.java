@@ -60,9 +60,9 @@ class FullDiskTest {
 
     @ParameterizedTest
     @MethodSource("io.garboard.conformance.harness.ServerKind#underTest")
-    void othersTakeOverFromALeaderWhoseEngineIsFull(ServerKind kind, @TempDir Path probe) throws Exception {
-        Scenario fill = (cluster, writers) -> fillTheEngine(cluster, writers, probe);
-        onDisksOfTheirOwn(kind, FullDiskTest::engineDisk, probe, fill);
+    void othersTakeOverFromALeaderWhoseBackendIsFull(ServerKind kind, @TempDir Path probe) throws Exception {
+        Scenario fill = (cluster, writers) -> fillTheBackend(cluster, writers, probe);
+        onDisksOfTheirOwn(kind, FullDiskTest::backendDisk, probe, fill);
     }
 
     /** The log cannot go on without room, so the process ends, and comes back when it is started with some. */
@@ -101,11 +101,12 @@ class FullDiskTest {
         }
     }
 
-    private static void fillTheEngine(ClusterProcesses cluster, List<Writer> writers, Path directory) throws Exception {
+    private static void fillTheBackend(ClusterProcesses cluster, List<Writer> writers, Path directory)
+            throws Exception {
         ServerProcess sick = cluster.leader();
         Path filler;
         try (Prometheus prometheus = Prometheus.watching(directory, cluster.members())) {
-            filler = fill(engineDisk(sick));
+            filler = fill(backendDisk(sick));
             Await.eagerly(TIMEOUT, cluster::logTails, () -> sick.log().contains("apply is stalled"));
             Await.until(TIMEOUT, cluster::logTails, () -> !cluster.leader().equals(sick));
             assertThat(readiness(sick)).isEqualTo(503);
@@ -174,7 +175,7 @@ class FullDiskTest {
                 .statusCode();
     }
 
-    private static Path engineDisk(ServerProcess member) {
+    private static Path backendDisk(ServerProcess member) {
         return member.dataDirectory().resolve("member").resolve("storage");
     }
 

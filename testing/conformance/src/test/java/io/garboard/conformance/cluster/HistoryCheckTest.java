@@ -21,7 +21,7 @@ class HistoryCheckTest {
     }
 
     @Test
-    void whatAgreesPasses() {
+    void consistentHistoryPasses() {
         check(
                 A,
                 B,
@@ -62,7 +62,7 @@ class HistoryCheckTest {
     }
 
     @Test
-    void whatNobodyWroteIsFound() {
+    void changeThatNoClientWroteIsDetected() {
         assertThatThrownBy(() -> check(A, GONE)).hasMessageContaining("nobody");
     }
 

@@ -232,7 +232,7 @@ class LastCopyTest extends SelfManagedMembers {
 
     @Test
     @Tag("slow")
-    void aClusterSurvivesALostEngineMarkerAndPeerUrlsThatNobodyReaches() throws Exception {
+    void clusterSurvivesLostBackendMarkerAndUnreachablePeerUrls() throws Exception {
         usePeerTls();
         prepare(ServerKind.GARBOARD_LMDB, ServerKind.GARBOARD_SQLITE, ServerKind.GARBOARD_LMDB);
         for (ServerProcess member : members) {

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 class LastSurvivorTest {
 
     @Test
-    void aQuarantinedEngineIsPutBack() throws Exception {
+    void aQuarantinedBackendIsPutBack() throws Exception {
         try (ClusterProcesses cluster = ClusterProcesses.launch(
                 ServerKind.GARBOARD_LMDB, 2, "--snapshot-count=10", "--snapshot-catchup-entries=5")) {
             OldWrites.write(cluster, "kept", "victim");

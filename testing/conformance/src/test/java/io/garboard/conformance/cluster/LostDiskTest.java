@@ -23,7 +23,7 @@ class LostDiskTest {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
     @Test
-    void aFounderThatLostItsDiskDoesNotVoteAgain() throws Exception {
+    void initialMemberThatLostItsDiskDoesNotVoteAgain() throws Exception {
         try (ClusterProcesses cluster = ClusterProcesses.launch(Clusters.mixed(3))) {
             ServerProcess lagging = cluster.followers().get(0);
             Await.until(TIMEOUT, cluster::logTails, () -> knowsThatAllHaveStarted(lagging));

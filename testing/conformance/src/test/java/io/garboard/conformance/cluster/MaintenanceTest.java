@@ -34,7 +34,7 @@ class MaintenanceTest {
     private final Map<String, List<Long>> pausesMillis = new LinkedHashMap<>();
 
     @Test
-    void clientsKeepWhatTheyWereToldWhileMembersChangeAndRestart() throws Exception {
+    void acknowledgedWritesSurviveMembershipChangesAndRestarts() throws Exception {
         long seed = Long.getLong("seed", 1);
         try (ClusterProcesses cluster = ClusterProcesses.launch(Clusters.mixed(3));
                 ClusterUnderLoad load = new ClusterUnderLoad(cluster, new SplittableRandom(seed))) {

@@ -43,7 +43,7 @@ class RunbookTest {
     private Path directory;
 
     @Test
-    void aLostMemberIsReplacedAndALostQuorumIsMended() throws Exception {
+    void lostMemberIsReplacedAndLostQuorumIsRecovered() throws Exception {
         try (ClusterProcesses cluster = ClusterProcesses.launch(Clusters.mixed(3))) {
             assertThat(cluster.etcdctl().insist("put", "before", "1").exitCode())
                     .isZero();
@@ -201,7 +201,7 @@ class RunbookTest {
     }
 
     @Test
-    void whatWasDeletedComesBack() throws Exception {
+    void undeleteRestoresDeletedObjects() throws Exception {
         Path store = Files.createDirectory(directory.resolve("store"));
         Path config = Files.writeString(
                 directory.resolve("backup.yaml"), "store: {type: directory, path: " + store + "}\nchanges: 1s\n");

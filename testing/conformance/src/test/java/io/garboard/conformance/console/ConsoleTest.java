@@ -64,7 +64,7 @@ final class ConsoleTest {
     }
 
     @Test
-    void eachMembersEngineAndVersionAreShownBesideAnEarlierRelease() throws Exception {
+    void eachMembersBackendAndVersionAreShownBesideAnEarlierRelease() throws Exception {
         showBeside(Release.latest(), "B lmdb ");
     }
 
@@ -100,7 +100,7 @@ final class ConsoleTest {
     }
 
     @Test
-    void theQuestionsOfABadDayAreAnswered() throws Exception {
+    void consoleShowsTheDataNeededToDiagnoseAnIncident() throws Exception {
         try (ServerProcess server = launch();
                 EtcdClient client = server.connect();
                 Browser browser = new Browser(console)) {
@@ -141,7 +141,7 @@ final class ConsoleTest {
     }
 
     @Test
-    void whoMayNotReadEverythingSeesNothing() throws Exception {
+    void userWithoutFullReadAccessSeesNoData() throws Exception {
         try (ServerProcess server = launch();
                 EtcdClient client = server.connect();
                 Browser browser = new Browser(console)) {

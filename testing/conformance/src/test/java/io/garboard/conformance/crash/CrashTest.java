@@ -20,7 +20,7 @@ class CrashTest {
 
     @ParameterizedTest
     @MethodSource("kinds")
-    void whatIsAcknowledgedOutlivesAKill(ServerKind kind) throws Exception {
+    void acknowledgedWritesSurviveAKill(ServerKind kind) throws Exception {
         try (CrashRun run = new CrashRun(Long.getLong("seed", 1), kind)) {
             run.run(Integer.getInteger("kills", DEFAULT_KILLS));
         }

@@ -18,7 +18,7 @@ class AuthDifferentialTest {
     private static final int DEFAULT_OPERATIONS = 2_500;
 
     @Test
-    void usersGetEtcdsAnswers() throws Exception {
+    void authResponsesMatchEtcd() throws Exception {
         Insist.onScene(() -> {
             try (AuthRun run = new AuthRun(Long.getLong("seed", 1), ServerKind.firstUnderTest())) {
                 run.run(Integer.getInteger("operations", DEFAULT_OPERATIONS));

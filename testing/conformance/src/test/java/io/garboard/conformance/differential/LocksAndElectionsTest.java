@@ -39,7 +39,7 @@ class LocksAndElectionsTest {
     private static final ByteString LARGE = ByteString.copyFrom(new byte[800_000]);
 
     @Test
-    void answersAreEtcds() throws Exception {
+    void responsesMatchEtcd() throws Exception {
         Insist.onScene(() -> {
             try (Side etcd = new Side(ServerKind.ETCD);
                     Side other = new Side(ServerKind.firstUnderTest())) {

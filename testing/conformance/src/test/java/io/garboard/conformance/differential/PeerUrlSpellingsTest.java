@@ -71,7 +71,7 @@ class PeerUrlSpellingsTest {
     private static final List<String> UNREACHABLE = List.of("http://:1", "http://db:", "http://db:65536");
 
     @Test
-    void areTakenAndDialedAlike() throws Exception {
+    void peerUrlsAreDialedAsByEtcdAndUndialableOnesRefused() throws Exception {
         Map<String, String> expected = outcomes(ServerKind.ETCD);
         DIALED.forEach(url -> assertThat(expected).containsEntry(url, "dialed"));
         UNREACHABLE.forEach(url -> assertThat(expected.put(url, "refused")).isEqualTo("taken"));

@@ -125,7 +125,7 @@ class EncryptingProxiesTest {
     }
 
     @Test
-    void theyEncryptWhatIsThereAndTurnItBack() throws Exception {
+    void proxiesEncryptExistingValuesAndDecryptThemAgain() throws Exception {
         Secrets secrets = new Secrets();
         files.configure(SECRETS, ADMINISTRATORS, "rewriteValuesPerSecond: 400");
         try (ServerProcess etcd = ServerProcess.launch(ServerKind.ETCD);

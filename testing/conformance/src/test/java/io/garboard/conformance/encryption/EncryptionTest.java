@@ -54,7 +54,7 @@ class EncryptionTest {
     }
 
     @Test
-    void withoutEncryptionTheSameSearchFindsThem() throws Exception {
+    void secretsAreFoundOnDiskWithoutEncryption() throws Exception {
         try (ServerProcess server = ServerProcess.launch(ServerKind.firstUnderTest())) {
             try (EtcdClient client = server.connect()) {
                 new Secrets().put(client, 0, 100, "first");
@@ -82,7 +82,7 @@ class EncryptionTest {
 
     /** First encryption and rotation of both keys, with a SIGKILL at a random moment of each. */
     @Test
-    void killedWhileItEncryptsAndRotatesItGoesOnWhereItWas() throws Exception {
+    void encryptionAndRotationResumeAfterAKill() throws Exception {
         SplittableRandom random = new SplittableRandom(Long.getLong("seed", 1));
         EncryptionFiles files = new EncryptionFiles(directory);
         Certificates certificates = new Certificates(directory);

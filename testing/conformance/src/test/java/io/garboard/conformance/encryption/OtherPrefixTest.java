@@ -53,7 +53,7 @@ class OtherPrefixTest {
     }
 
     @Test
-    void aMemberReportsThemAndEncryptsThemOnceItIsTold() throws Exception {
+    void memberReportsPlaintextSecretsAndEncryptsThemOnceConfigured() throws Exception {
         try (ServerProcess server = ServerProcess.launch(ServerKind.firstUnderTest(), List.of(secure), flags());
                 Prometheus prometheus = Prometheus.watching(directory, List.of(server))) {
             assertReported(server);
@@ -68,7 +68,7 @@ class OtherPrefixTest {
     }
 
     @Test
-    void soDoesAProxy() throws Exception {
+    void proxyReportsPlaintextSecretsAndEncryptsThemOnceConfigured() throws Exception {
         try (ServerProcess etcd = ServerProcess.launch(ServerKind.ETCD);
                 ServerProcess proxy = ServerProcess.launchInFrontOf(etcd, "proxy", List.of(secure), flags());
                 EtcdClient direct = etcd.connect()) {

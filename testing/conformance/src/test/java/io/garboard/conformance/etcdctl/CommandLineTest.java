@@ -79,7 +79,7 @@ class CommandLineTest {
         String secure = "127.0.0.1:" + ServerProcess.somePort();
         String socket = "unix://" + directory.resolve("etcd.sock");
         try (ServerProcess server = ServerProcess.launch(
-                ServerKind.onEveryEngine().findFirst().orElseThrow(),
+                ServerKind.onEveryBackend().findFirst().orElseThrow(),
                 List.of("https://" + secure, socket),
                 keys.flag(),
                 "--backup-config=" + backups,

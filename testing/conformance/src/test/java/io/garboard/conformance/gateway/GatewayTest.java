@@ -197,7 +197,7 @@ class GatewayTest {
     }
 
     @Test
-    void requestsThatPeopleWriteAreAnsweredAsByEtcd() throws Exception {
+    void handWrittenRequestsGetEtcdsResponses() throws Exception {
         SoftAssertions softly = new SoftAssertions();
         for (String request : REQUESTS) {
             HttpResponse<String> expected = etcd.ask(request);
@@ -244,7 +244,7 @@ class GatewayTest {
     }
 
     @Test
-    void requestsThatAreDrawnAreAnsweredAsByEtcd() throws Exception {
+    void randomRequestsGetEtcdsResponses() throws Exception {
         long seed = Long.getLong("seed", 1);
         SplittableRandom random = new SplittableRandom(seed);
         World world = new World();
@@ -288,7 +288,7 @@ class GatewayTest {
     // ---- streams ----
 
     @Test
-    void watchersHearTheSame() throws Exception {
+    void watchResponsesMatchEtcd() throws Exception {
         assertThat(watched(other)).isEqualTo(watched(etcd));
     }
 

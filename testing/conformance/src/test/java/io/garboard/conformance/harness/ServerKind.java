@@ -21,15 +21,15 @@ public enum ServerKind {
     public static Stream<ServerKind> underTest() {
         String names = System.getProperty("sut", "");
         if (names.isEmpty()) {
-            String engine = System.getProperty("engine", "");
+            String backend = System.getProperty("engine", "");
             return Stream.of(GARBOARD_LMDB, GARBOARD_SQLITE)
-                    .filter(kind -> engine.isEmpty() || kind.backend().equals(engine));
+                    .filter(kind -> backend.isEmpty() || kind.backend().equals(backend));
         }
         return Stream.of(names.toUpperCase(Locale.ROOT).split(",")).map(ServerKind::valueOf);
     }
 
     /** For tests whose subject depends on the engine: both, whatever {@code -Dengine} says. */
-    public static Stream<ServerKind> onEveryEngine() {
+    public static Stream<ServerKind> onEveryBackend() {
         return System.getProperty("sut", "").isEmpty() ? Stream.of(GARBOARD_LMDB, GARBOARD_SQLITE) : underTest();
     }
 

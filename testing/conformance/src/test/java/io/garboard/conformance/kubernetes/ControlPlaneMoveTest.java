@@ -41,7 +41,7 @@ class ControlPlaneMoveTest {
 
     @Test
     @Tag("slow")
-    void nothingIsListedAnewOnTheWayThereAndBack() throws Exception {
+    void migrationThereAndBackCausesNoRelist() throws Exception {
         assumeThat(ControlPlane.isInstalled()).as("a control plane on the PATH").isTrue();
         certificates = new Certificates(directory);
         certificates.sign("server");

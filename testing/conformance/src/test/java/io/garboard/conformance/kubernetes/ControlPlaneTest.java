@@ -34,7 +34,7 @@ class ControlPlaneTest {
     private Path directory;
 
     @Test
-    void nothingIsListedAnewWhenTheLeaderIsKilled() throws Exception {
+    void killingTheLeaderCausesNoRelist() throws Exception {
         assumeThat(ControlPlane.isInstalled()).as("a control plane on the PATH").isTrue();
         EncryptionFiles files = new EncryptionFiles(directory);
         files.configure(List.of("/registry/secrets/"));
@@ -43,7 +43,7 @@ class ControlPlaneTest {
 
     @Test
     @Tag("slow")
-    void norIsItOnEtcd() throws Exception {
+    void killingTheLeaderCausesNoRelistOnEtcd() throws Exception {
         assumeThat(ControlPlane.isInstalled()).as("a control plane on the PATH").isTrue();
         run(List.of(ETCD, ETCD, ETCD));
     }

@@ -49,7 +49,7 @@ class KubeadmTest {
 
     /** One start for all of them, since they differ in nothing but what they probe. */
     @Test
-    void whatOlderReleasesWriteWorks(@TempDir Path directory) throws Exception {
+    void manifestOfOlderKubeadmWorks(@TempDir Path directory) throws Exception {
         Certificates certificates = new Certificates(Files.createDirectories(directory.resolve("pki/etcd")));
         for (String name : List.of("server", "peer", "healthcheck-client")) {
             certificates.sign(name);
@@ -59,14 +59,14 @@ class KubeadmTest {
 
     /** What is recorded can be held against a real one only as long as a kubeadm of today writes it. */
     @Test
-    void theReleaseBeforeTheLastWritesWhatIsRecorded(@TempDir Path directory) throws Exception {
+    void previousKubeadmWritesTheRecordedManifest(@TempDir Path directory) throws Exception {
         String manifest = manifest("v1.33.0", directory).replace(directory.toString(), PLACEHOLDER);
         assertThat(find(ARGUMENT, manifest)).isEqualTo(find(ARGUMENT, recorded()));
         assertThat(find(PROBE, recorded())).containsAll(find(PROBE, manifest));
     }
 
     @Test
-    void whatTheLastReleaseWritesWorks(@TempDir Path directory) throws Exception {
+    void manifestOfLatestKubeadmWorks(@TempDir Path directory) throws Exception {
         checkThatItServes(manifest("v1.34.0", directory), directory);
     }
 

@@ -57,7 +57,7 @@ class TenantsTest {
     /** In the gate, {@link RunawayControllerTest} runs into the quota, and {@code MemoryLimitTest} into the memory limit. */
     @Test
     @Tag("slow")
-    void theSameHoldsForTheQuotaAndTheMemoryLimit() throws Exception {
+    void onlyTheRunawayIsRefusedAtTheQuotaAndTheMemoryLimit() throws Exception {
         run(true);
     }
 

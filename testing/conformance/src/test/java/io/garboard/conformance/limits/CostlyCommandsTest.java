@@ -125,7 +125,7 @@ class CostlyCommandsTest {
 
     /** With a heap as on a machine of 1.3 GB. */
     @Test
-    void whatDeletesSomeTenMegabytesReturnsThem() throws Exception {
+    void deleteOfTensOfMegabytesReturnsAllPrevKvs() throws Exception {
         try (ServerProcess server = ServerProcess.launch(ServerKind.firstUnderTest());
                 EtcdClient client = server.connect()) {
             fill(client, VALUES / 2);

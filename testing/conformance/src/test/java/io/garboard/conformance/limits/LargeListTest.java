@@ -58,7 +58,7 @@ class LargeListTest {
 
     @ParameterizedTest
     @MethodSource("io.garboard.conformance.harness.ServerKind#underTest")
-    void aMemberSendsThemWhole(ServerKind kind) throws Exception {
+    void memberServesLargeListsCompletely(ServerKind kind) throws Exception {
         EncryptionFiles encryption = new EncryptionFiles(directory);
         encryption.configure(List.of("/s/1"));
         try (ServerProcess server =
@@ -68,7 +68,7 @@ class LargeListTest {
     }
 
     @Test
-    void soDoesAProxy() throws Exception {
+    void proxyServesLargeListsCompletely() throws Exception {
         try (ServerProcess etcd = ServerProcess.launch(ServerKind.ETCD);
                 ServerProcess proxy = ServerProcess.launchInFrontOf(etcd, "proxy", List.of())) {
             proxy.stop();

@@ -73,7 +73,7 @@ class OddRequestsTest {
     }
 
     private static void compare(
-            SoftAssertions softly, String path, OddRequest request, RawCall.Answer etcd, RawCall.Answer other) {
+            SoftAssertions softly, String path, OddRequest request, RawCall.Response etcd, RawCall.Response other) {
         String reason = DIFFERENT.get(request.toString());
         if (reason == null) {
             softly.assertThat(other).as(path + " " + request).isEqualTo(etcd);
@@ -82,13 +82,13 @@ class OddRequestsTest {
         }
     }
 
-    private static RawCall.Answer ask(ServerProcess server, String path, OddRequest request) throws Exception {
+    private static RawCall.Response ask(ServerProcess server, String path, OddRequest request) throws Exception {
         try (RawCall call = new RawCall(server.clientPort())) {
             call.send(request.headers(path), request.body(), request.ends());
             boolean endless = request.isFine() && !path.equals(UNARY);
-            RawCall.Answer answer = endless ? call.messageOrEnd() : call.end();
+            RawCall.Response answer = endless ? call.messageOrEnd() : call.end();
             // A stream that fails may have got as far as its first answer, or not.
-            return new RawCall.Answer(
+            return new RawCall.Response(
                     answer.httpStatus(),
                     answer.message() && request.isFine(),
                     answer.grpcStatus(),

@@ -56,7 +56,7 @@ class PlainHttpTest {
             "GET /readyz|Host: good.example:80:80\r\n");
 
     /** The headers are those that browsers go by. */
-    private record Answer(String status, Map<String, String> headers, String body) {}
+    private record Response(String status, Map<String, String> headers, String body) {}
 
     @Test
     void isAnsweredAsByEtcd() throws Exception {
@@ -75,7 +75,7 @@ class PlainHttpTest {
         softly.assertAll();
     }
 
-    private static Answer ask(ServerProcess server, String request) throws IOException {
+    private static Response ask(ServerProcess server, String request) throws IOException {
         try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), server.clientPort())) {
             socket.setSoTimeout(SILENCE_MILLIS);
             String body = request.contains(GRPC) ? RANGE : "";
@@ -85,7 +85,7 @@ class PlainHttpTest {
         }
     }
 
-    private static Answer read(DataInputStream in) throws IOException {
+    private static Response read(DataInputStream in) throws IOException {
         String status = line(in).substring("HTTP/1.1 ".length());
         Map<String, String> headers = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
         for (String line = line(in); !line.isEmpty(); line = line(in)) {
@@ -95,7 +95,7 @@ class PlainHttpTest {
         headers.remove("date");
         byte[] body = new byte[Integer.parseInt(headers.getOrDefault("content-length", "0"))];
         in.readFully(body);
-        return new Answer(status, headers, new String(body, StandardCharsets.UTF_8));
+        return new Response(status, headers, new String(body, StandardCharsets.UTF_8));
     }
 
     private static String line(DataInputStream in) throws IOException {

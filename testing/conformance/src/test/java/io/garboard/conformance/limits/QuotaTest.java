@@ -39,13 +39,13 @@ class QuotaTest {
     private static final int MOST_PUTS = 60;
 
     static Stream<ServerKind> kinds() {
-        return Stream.concat(Stream.of(ServerKind.ETCD), ServerKind.onEveryEngine())
+        return Stream.concat(Stream.of(ServerKind.ETCD), ServerKind.onEveryBackend())
                 .distinct();
     }
 
     @ParameterizedTest
     @MethodSource("kinds")
-    void isEnforcedAndLeft(ServerKind kind) throws Exception {
+    void quotaIsEnforcedAndWritesResumeAfterCleanup(ServerKind kind) throws Exception {
         Insist.onScene(() -> fillAndLeave(kind));
     }
 

@@ -33,7 +33,7 @@ final class RawCall implements AutoCloseable {
      *
      * @param message whether there was a message, or the beginning of one
      */
-    record Answer(String httpStatus, boolean message, String grpcStatus, String grpcMessage) {}
+    record Response(String httpStatus, boolean message, String grpcStatus, String grpcMessage) {}
 
     private final Http2Frames connection;
     private final DefaultHttp2HeadersDecoder decoder = new DefaultHttp2HeadersDecoder();
@@ -67,7 +67,7 @@ final class RawCall implements AutoCloseable {
     }
 
     /** Reads to the end of the answer. */
-    Answer end() throws IOException, Http2Exception {
+    Response end() throws IOException, Http2Exception {
         while (!ended) {
             take(connection.read());
         }
@@ -75,15 +75,15 @@ final class RawCall implements AutoCloseable {
     }
 
     /** Reads until there is a message: there need be no end. */
-    Answer messageOrEnd() throws IOException, Http2Exception {
+    Response messageOrEnd() throws IOException, Http2Exception {
         while (!ended && !message) {
             take(connection.read());
         }
         return answer();
     }
 
-    private Answer answer() {
-        return new Answer(httpStatus, message, grpcStatus, grpcMessage);
+    private Response answer() {
+        return new Response(httpStatus, message, grpcStatus, grpcMessage);
     }
 
     private void take(Frame frame) throws IOException, Http2Exception {

@@ -58,7 +58,7 @@ class ReclaimTest {
     }
 
     @Test
-    void filesShrinkAndTheAlarmClearsOnBothEngines() throws Exception {
+    void filesShrinkAndTheAlarmClearsOnBothBackends() throws Exception {
         List<ServerKind> kinds = List.of(ServerKind.GARBOARD_LMDB, ServerKind.GARBOARD_SQLITE);
         try (ClusterProcesses cluster = ClusterProcesses.launch(kinds, "--quota-backend-bytes=" + (80 << 20))) {
             Etcdctl etcdctl = cluster.etcdctl();
@@ -147,7 +147,7 @@ class ReclaimTest {
     }
 
     @ParameterizedTest
-    @MethodSource("io.garboard.conformance.harness.ServerKind#onEveryEngine")
+    @MethodSource("io.garboard.conformance.harness.ServerKind#onEveryBackend")
     void aPurgeThatIsKilledIsFinished(ServerKind kind) throws Exception {
         EncryptionFiles encryption = new EncryptionFiles(directory);
         encryption.configure(List.of(SECRETS));

@@ -73,7 +73,7 @@ class RequestLimitsTest {
     }
 
     @Test
-    void answersWhatEndsAnOlderEtcd() throws Exception {
+    void survivesRequestsThatCrashOlderEtcd() throws Exception {
         ServerKind kind = ServerKind.firstUnderTest();
         if (!kind.isGarboard()) {
             return;

@@ -67,7 +67,7 @@ class MigrationTest {
 
     /** An attempt that was killed leaves an etcd that takes no writes. */
     @Test
-    void whatIsGivenUpGoesOnAndTheCopyNeverTakesOver() throws Exception {
+    void abortedMigrationUnfencesTheSourceAndPreventsTakeover() throws Exception {
         try (ServerProcess etcd = ServerProcess.launch(ServerKind.ETCD);
                 ServerProcess copy = Copies.prepare(ServerKind.firstUnderTest())) {
             Copies.make(etcd, copy, directory);

@@ -45,7 +45,7 @@ class TakeoverTest {
 
     /** {@code -Dkeys=N} for more that have to be compared while writes wait. */
     @Test
-    void proxiesGoOverAndBackByThemselves() throws Exception {
+    void proxiesSwitchClustersAndBackAutomatically() throws Exception {
         try (ServerProcess etcd = ServerProcess.launch(ServerKind.ETCD);
                 ServerProcess here = Copies.prepare(ServerKind.firstUnderTest());
                 ServerProcess last = Copies.prepare(ServerKind.ETCD);

@@ -103,12 +103,12 @@ class UpgradeTest {
     @ParameterizedTest
     @MethodSource("olderWithTimelines")
     void aRollingUpgradeFromAnOlderRelease(Release release) throws Exception {
-        aRollingUpgradeLosesNoWriteAndLeavesOneBackupHistory(release);
+        rollingUpgradeLosesNoWriteAndLeavesOneBackupLineage(release);
     }
 
     @ParameterizedTest
     @MethodSource("latest")
-    void aRollingUpgradeLosesNoWriteAndLeavesOneBackupHistory(Release release) throws Exception {
+    void rollingUpgradeLosesNoWriteAndLeavesOneBackupLineage(Release release) throws Exception {
         Path jar = release.serverJar();
         Path store = Files.createDirectory(directory.resolve("store"));
         String backups = "--backup-config="

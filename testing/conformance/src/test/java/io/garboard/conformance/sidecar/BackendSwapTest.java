@@ -33,7 +33,7 @@ class BackendSwapTest {
     @TempDir
     Path directory;
 
-    private static String engine(ServerProcess server) throws IOException {
+    private static String backend(ServerProcess server) throws IOException {
         return Files.readString(server.dataDirectory().resolve("member/storage/ENGINE"))
                 .strip();
     }
@@ -55,10 +55,10 @@ class BackendSwapTest {
             assertThat(MemberState.of(member)).isEqualTo(before);
             member.stop();
             start(member, null);
-            assertThat(engine(member)).as("no backend is named").isEqualTo("sqlite");
+            assertThat(backend(member)).as("no backend is named").isEqualTo("sqlite");
             member.stop();
             start(member, GARBOARD_LMDB);
-            assertThat(engine(member)).isEqualTo("lmdb");
+            assertThat(backend(member)).isEqualTo("lmdb");
             assertThat(MemberState.of(member)).isEqualTo(before);
         }
     }
@@ -129,7 +129,7 @@ class BackendSwapTest {
                             .toArray(String[]::new)))
                     .isZero();
             start(restored, null);
-            assertThat(engine(restored)).isEqualTo("sqlite");
+            assertThat(backend(restored)).isEqualTo("sqlite");
             assertThat(MemberState.etcdctl(restored, "get last")).isEqualTo("last\nacknowledged\n");
         }
     }

@@ -70,7 +70,7 @@ class KeyPrefixesTest {
 
     @ParameterizedTest
     @CsvSource({"/s/, true", "/s/a, true", "/x, true", "/xy, true", "/s, false", "/r/s/, false", "/t, false"})
-    void keys_match_that_begin_with_one(String key, boolean expected) {
+    void keysMatchIfTheyStartWithAPrefix(String key, boolean expected) {
         byte[] padded = ("ab" + key + "cd").getBytes(java.nio.charset.StandardCharsets.US_ASCII);
 
         assertThat(prefixes.match(bytes(key))).isEqualTo(expected);
@@ -91,12 +91,12 @@ class KeyPrefixesTest {
         "/a, 0, true",
         "/r, /s/a, true"
     })
-    void ranges_intersect_that_can_hold_such_a_key(String key, String end, boolean expected) {
+    void rangesIntersectIfTheyCanHoldAMatchingKey(String key, String end, boolean expected) {
         assertThat(prefixes.intersect(bytes(key), bytes(end))).isEqualTo(expected);
     }
 
     @Test
-    void an_empty_prefix_is_every_keys() {
+    void emptyPrefixMatchesEveryKey() {
         KeyPrefixes all = KeyPrefixes.of(List.of(ByteString.EMPTY));
 
         assertThat(all.match(bytes("k"))).isTrue();

@@ -1,0 +1,129 @@
+package io.garboard.backup;
+
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+
+/**
+ * A lineage: the backups of one cluster since its bootstrap or restore. Its files form chains, each a full backup and
+ * the change files that follow it without a gap. Immutable.
+ *
+ * @param timeline the id of the latest {@link Timeline}, which identifies the lineage
+ * @param files sorted by Raft index
+ */
+public record StoredLineage(String timeline, List<BackupFile> files, List<Proof> proofs) {
+    /** Returns the newest file. The lineage must not be empty. */
+    public BackupFile last() {
+        return end(files);
+    }
+
+    static BackupFile end(List<BackupFile> chain) {
+        return chain.get(chain.size() - 1);
+    }
+
+    StoredLineage only(Predicate<BackupFile> wanted) {
+        return new StoredLineage(timeline, files.stream().filter(wanted).toList(), proofs);
+    }
+
+    /** Returns a copy without the self-test proofs that are dated after {@code now}, allowing for clock skew. */
+    StoredLineage provenBy(Instant now) {
+        return new StoredLineage(
+                timeline,
+                files,
+                proofs.stream()
+                        .filter(proof -> !ClockOrder.isAhead(proof.time(), now))
+                        .toList());
+    }
+
+    Optional<BackupFile> lastFull(Predicate<BackupFile> wanted) {
+        return files.stream().filter(BackupFile::isFull).filter(wanted).reduce((first, second) -> second);
+    }
+
+    /** Returns the latest passed self-test that started from this full backup. */
+    Optional<Proof> proofOf(BackupFile full) {
+        return proofs.stream().filter(proof -> proof.isOf(full)).reduce((first, second) -> second);
+    }
+
+    /**
+     * Returns the self-test proof that holds this full backup's keyring: its own proof, or else the last earlier one.
+     * An earlier proof is valid because a change of keys triggers a new self-test.
+     */
+    Optional<Proof> keyringOf(BackupFile full) {
+        return proofOf(full).or(() -> proofs.stream()
+                .filter(proof -> full.isFull() && proof.index() <= full.index())
+                .reduce((first, second) -> second));
+    }
+
+    /** Returns the latest passed self-test whose backup files are all still in the store. */
+    public Optional<Proof> newestProof() {
+        return IntStream.range(0, proofs.size())
+                .mapToObj(age -> proofs.get(proofs.size() - 1 - age))
+                .filter(proof -> !chainOf(proof).isEmpty())
+                .findFirst();
+    }
+
+    /** The files that a self-test restored; empty if some are gone. */
+    List<BackupFile> chainOf(Proof proof) {
+        return only(file -> !file.isFull() || proof.isOf(file)).chainTo(proof.revision());
+    }
+
+    /** Returns the newest full backup and the change files that follow it without a gap; empty if there is none. */
+    public List<BackupFile> newestChain() {
+        return lastFull(file -> true).map(full -> chain(full, Long.MAX_VALUE)).orElse(List.of());
+    }
+
+    /** Returns the files that restore the last state at this revision, or none. The last file may go beyond it. */
+    List<BackupFile> chainTo(long revision) {
+        return lastFull(full -> full.revision() <= revision)
+                .map(full -> chain(full, revision))
+                .filter(chain -> end(chain).revision() >= revision)
+                .orElse(List.of());
+    }
+
+    /** Returns the backup chains that together cover every restorable revision, oldest first. */
+    List<List<BackupFile>> chains() {
+        List<List<BackupFile>> chains = new ArrayList<>();
+        long reached = -1;
+        for (BackupFile file : files) {
+            if (file.isFull() && file.index() > reached) {
+                List<BackupFile> chain = chain(file, Long.MAX_VALUE);
+                chains.add(chain);
+                reached = end(chain).index();
+            }
+        }
+        return chains;
+    }
+
+    /**
+     * Builds the chain from a full backup towards a revision. Only missing revisions or a different keyring end it
+     * early, because every file holds the unversioned tables (such as leases and users) in full.
+     */
+    private List<BackupFile> chain(BackupFile full, long revision) {
+        List<BackupFile> chain = new ArrayList<>(List.of(full));
+        String keyring = full.keys().keyring();
+        for (BackupFile file : files) {
+            BackupFile end = end(chain);
+            if (file.isFull() || file.index() <= end.index() || file.after() > end.revision()) {
+                continue;
+            }
+            String next = file.keys().keyring();
+            boolean isReached = end.revision() >= revision && file.revision() > revision;
+            if (isReached || (!keyring.isEmpty() && !next.isEmpty() && !next.equals(keyring))) {
+                break;
+            }
+            keyring = next.isEmpty() ? keyring : next;
+            chain.add(file);
+        }
+        return chain;
+    }
+
+    /** Returns a one-line description, for an operator who has to choose between lineages. */
+    public String describe() {
+        return "timeline " + timeline + " of cluster "
+                + Long.toHexString(last().label().clusterId()) + ", started "
+                + last().label().begin() + ", last revision " + last().revision() + " at " + last().time();
+    }
+}

@@ -1,0 +1,99 @@
+package io.garboard.lifecycle.startup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+import io.garboard.core.datadir.BackendOpener;
+import io.garboard.core.datadir.DataDir;
+import io.garboard.core.datadir.Markers;
+import io.garboard.core.datadir.MemoryBackends;
+import io.garboard.core.datadir.Name;
+import io.garboard.core.snapshot.DyingDisk;
+import io.garboard.core.storage.Tables;
+import io.garboard.core.wal.FaultDisk;
+import io.garboard.spi.storage.ReadView;
+import io.garboard.spi.storage.RowCursor;
+import io.garboard.spi.storage.StateMachineStorage;
+import io.garboard.spi.storage.StorageException;
+import io.garboard.spi.storage.Table;
+import io.garboard.spi.storage.WriteBatch;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class BackendConversionTest {
+    private final MemoryBackends site = new MemoryBackends();
+    private final FaultDisk disk = new FaultDisk();
+    private final DataDir dir = DataDir.of(new DyingDisk(disk, site), Path.of("/data"), null);
+    private final BackendOpener backends = site.on(dir.disk());
+
+    private static List<String> rows(StateMachineStorage backend) throws StorageException {
+        List<String> all = new ArrayList<>();
+        try (ReadView view = backend.openReadView()) {
+            for (Table table : Tables.ALL) {
+                try (RowCursor rows = view.scan(table, new byte[0], null)) {
+                    while (rows.next()) {
+                        all.add(table.name() + Arrays.toString(rows.key()) + Arrays.toString(rows.value()));
+                    }
+                }
+            }
+        }
+        return all;
+    }
+
+    private StateMachineStorage fill(Name slot, int from, int to) throws StorageException {
+        WriteBatch batch = new WriteBatch();
+        for (Table table : Tables.ALL) {
+            for (int i = from; i < to; i++) {
+                batch.put(table, new byte[] {(byte) i}, new byte[i]);
+            }
+        }
+        StateMachineStorage backend = backends.open(dir.path(slot));
+        backend.commit(batch);
+        backend.sync();
+        return backend;
+    }
+
+    @Test
+    void aCrashBeforeAnyChangeAndAgainInRecoveryLosesNothing() throws Exception {
+        List<String> before = rows(fill(Name.STORAGE, 0, 20));
+        dir.markers().set(Markers.Flag.LOCK, true);
+        Set<Boolean> rolledBack = new HashSet<>();
+        for (int first = 0; first < 20; first++) {
+            for (int second = 0; second < 8; second++) {
+                StateMachineStorage original = site.of(dir);
+                site.dieAfter(first);
+                var unused = catchThrowable(() -> BackendConversion.run(dir, backends, backends));
+                disk.crash(new SplittableRandom(first));
+                site.crash();
+                site.dieAfter(second);
+                unused = catchThrowable(() -> TestHost.open(dir, backends));
+                disk.crash(new SplittableRandom(second));
+                site.crash();
+
+                assertThat(rows(TestHost.open(dir, backends).backend())).isEqualTo(before);
+                assertThat(disk.list(dir.path(Name.SNAP))).isEmpty();
+                rolledBack.add(site.of(dir).equals(original));
+            }
+        }
+        assertThat(rolledBack).containsOnly(true, false);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 30})
+    void aCopyThatDiffersIsDiscarded(int strayKey) throws Exception {
+        StateMachineStorage original = fill(Name.STORAGE, 1, 20);
+        fill(Name.CONVERTED, strayKey, strayKey + 1);
+        assertThatThrownBy(() -> BackendConversion.run(dir, backends, backends)).hasMessageContaining("differs");
+        assertThat(site.of(dir)).isSameAs(original);
+        assertThat(dir.has(Name.CONVERTED)).isFalse();
+    }
+}

@@ -1,0 +1,102 @@
+package io.garboard.proxy.peer;
+
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tracks which process represents one peer, and at which address. A process that runs on a copy of the peer's disk has
+ * the same member ID, so three rules apply. A peer that has moved is followed to the address that it announces. While
+ * one process is connected, others are refused. But the process at the address in the member list always displaces one
+ * at an announced address. Thread-safe.
+ */
+final class PeerLocator {
+
+    private static final int CLONES_MAX = 16;
+
+    enum Verdict {
+        ADMIT,
+        /** The caller is the original member. The current connection leads to a clone of it, and must be closed. */
+        ADMIT_ORIGINAL,
+        REFUSE
+    }
+
+    private final long cloneAfterNanos;
+
+    /** URLs announced by clones of the peer while the original ran. They are not dialed, even while it restarts. */
+    private final Set<List<String>> clones = new HashSet<>();
+
+    /** When each set of announced URLs was first refused during the current connection. */
+    private final Map<List<String>, Long> refusedNanos = new HashMap<>();
+
+    private List<String> movedTo = List.of();
+    private @Nullable String connected;
+    private boolean atAnnouncedUrl;
+
+    /**
+     * @param cloneAfterNanos how long a caller must keep being refused before it counts as running on a copied disk; must
+     *     exceed the time that a connection to a dead process survives
+     */
+    PeerLocator(long cloneAfterNanos) {
+        this.cloneAfterNanos = cloneAfterNanos;
+    }
+
+    /** @param process the peer's random per-start ID; empty if the peer runs an older release */
+    synchronized void connected(String process, boolean atListedUrl) {
+        connected = process;
+        atAnnouncedUrl = !atListedUrl;
+    }
+
+    synchronized void disconnected() {
+        connected = null;
+        refusedNanos.clear();
+    }
+
+    /** @param announced the caller's new peer URLs; empty unless the caller has moved */
+    synchronized Verdict checkCaller(String process, List<String> announced, long nowNanos) {
+        if (process.equals(connected)) {
+            movedTo = atAnnouncedUrl ? announced : List.of();
+            return Verdict.ADMIT;
+        } else if (connected == null && !clones.contains(announced)) {
+            movedTo = announced;
+            return Verdict.ADMIT;
+        } else if (announced.isEmpty()) {
+            if (!atAnnouncedUrl) {
+                return process.isEmpty() ? Verdict.ADMIT : Verdict.REFUSE;
+            }
+            addClone(movedTo);
+            movedTo = List.of();
+            return Verdict.ADMIT_ORIGINAL;
+        }
+        if (connected != null
+                && refusedNanos.size() < CLONES_MAX
+                && nowNanos - refusedNanos.computeIfAbsent(announced, urls -> nowNanos) >= cloneAfterNanos) {
+            addClone(announced);
+        }
+        return Verdict.REFUSE;
+    }
+
+    private void addClone(List<String> urls) {
+        if (!urls.isEmpty() && clones.size() < CLONES_MAX) {
+            clones.add(urls);
+        }
+    }
+
+    /** Called when the peer's inbound control stream has ended. Its announced URLs are no longer dialed. */
+    synchronized void inboundStreamClosed() {
+        movedTo = List.of();
+    }
+
+    /** Called when the peer's URLs in the member list have changed. Forgets the addresses of known clones. */
+    synchronized void peerUrlsUpdated() {
+        clones.clear();
+        atAnnouncedUrl = false;
+    }
+
+    synchronized List<String> movedTo() {
+        return movedTo;
+    }
+}

@@ -1,0 +1,67 @@
+package io.garboard.core.backup;
+
+import io.garboard.bolt.BoltWriter;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+
+/** Splits a bbolt database into chunks as it is written, and computes its trailing SHA-256. Not thread-safe. */
+final class PageChunker implements BoltWriter.Sink {
+
+    /** Receives the chunks in order. */
+    @FunctionalInterface
+    interface Target {
+
+        /** Takes ownership of the next chunk. */
+        void take(ByteBuffer chunk) throws IOException;
+    }
+
+    private final int chunkBytes;
+    private final Target target;
+    private final MessageDigest sha256 = sha256();
+    private ByteBuffer chunk;
+
+    PageChunker(int chunkBytes, Target target) {
+        this.chunkBytes = chunkBytes;
+        this.target = target;
+        this.chunk = newChunk(chunkBytes);
+    }
+
+    static MessageDigest sha256() {
+        try {
+            return MessageDigest.getInstance("SHA-256");
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException("every Java has SHA-256", e);
+        }
+    }
+
+    private static ByteBuffer newChunk(int sizeBytes) {
+        return ByteBuffer.allocate(sizeBytes).order(ByteOrder.LITTLE_ENDIAN);
+    }
+
+    /** Returns a buffer with {@code sizeBytes} free. A request above the chunk size gets a chunk of its own. */
+    @Override
+    public ByteBuffer room(int sizeBytes) throws IOException {
+        if (chunk.remaining() < sizeBytes) {
+            emitChunk();
+            chunk = newChunk(Math.max(sizeBytes, chunkBytes));
+        }
+        return chunk;
+    }
+
+    private void emitChunk() throws IOException {
+        if (chunk.position() > 0) {
+            chunk.flip();
+            sha256.update(chunk.duplicate());
+            target.take(chunk);
+        }
+    }
+
+    /** Emits the last chunk, and returns the SHA-256 of all chunks. */
+    byte[] finish() throws IOException {
+        emitChunk();
+        return sha256.digest();
+    }
+}

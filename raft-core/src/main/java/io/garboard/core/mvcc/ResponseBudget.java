@@ -1,0 +1,217 @@
+package io.garboard.core.mvcc;
+
+import io.garboard.core.task.HeapBudget;
+import io.garboard.core.task.HeapBudget.Part;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Limits how much may be read for a response that is built on the heap. Once the budget is exceeded, nothing more is
+ * read, and the caller discards the response.
+ *
+ * <p>Reusable: call {@link #end} after each response. Confined to one thread.
+ */
+public final class ResponseBudget {
+
+    /** The bytes of each response that are not charged to the pool. Any in-flight request takes about as much. */
+    private static final long UNCOUNTED_BYTES = 4096;
+
+    /** The heap overhead of a retained row: the array header, its wrapper and its list slots. */
+    private static final int KEPT_ROW_BYTES = 64;
+
+    /** The cost of a row lookup, expressed as the bytes that could be copied in the same time. */
+    private static final int READ_ROW_BYTES = 256;
+
+    /** The fixed cost of a range response, even an empty one. */
+    private static final int RANGE_BYTES = 256;
+
+    /** The size of a key's row address. Also the cost of visiting a key, as the bytes copied in the same time. */
+    private static final int KEY_BYTES = 16;
+
+    private final @Nullable Pool pool;
+    private final boolean othersWait;
+    /** The bytes that the current response has taken from the pool. */
+    private long takenBytes;
+
+    private long remainingBytes = UNCOUNTED_BYTES;
+    private boolean exceeded;
+    private long skippedReads;
+
+    private ResponseBudget(@Nullable Pool pool, boolean othersWait) {
+        this.pool = pool;
+        this.othersWait = othersWait;
+    }
+
+    /** Returns a budget that counts only retained bytes, for a thread that blocks no other request. */
+    public static ResponseBudget ofReader(Pool pool) {
+        return new ResponseBudget(pool, false);
+    }
+
+    /** Returns a budget that counts all bytes read, retained or not, since the apply loop blocks other requests. */
+    public static ResponseBudget ofApplyLoop(Pool pool) {
+        return new ResponseBudget(pool, true);
+    }
+
+    /** Returns a budget that allows no reads, for commands whose response no caller waits for. */
+    public static ResponseBudget ofUnusedResponse() {
+        return new ResponseBudget(null, true);
+    }
+
+    /** Returns whether the caller may read data that only the response needs. */
+    boolean allowsRead() {
+        if (pool == null) {
+            skippedReads++;
+        }
+        return pool != null && !exceeded;
+    }
+
+    /** Charges the fixed cost of a range, even if the range is empty. */
+    void countRange() {
+        take(RANGE_BYTES);
+    }
+
+    /** Charges for a row that was read, of which the response retains {@code kept}. */
+    void countRow(byte[] read, byte[] kept) {
+        take(othersWait ? READ_ROW_BYTES + read.length : KEPT_ROW_BYTES + kept.length);
+    }
+
+    /** Charges for a row that was read but is not part of the response. */
+    void countDiscarded(byte[] read) {
+        if (othersWait) {
+            take(READ_ROW_BYTES + read.length);
+        }
+    }
+
+    /** Refunds the memory of a charged row that the response no longer retains. */
+    void dropRow(byte[] kept) {
+        if (!othersWait) {
+            remainingBytes += KEPT_ROW_BYTES + kept.length;
+        }
+    }
+
+    /** Charges for a key that was visited in the index. */
+    void countKey(boolean isKept) {
+        if (othersWait || isKept) {
+            take(KEY_BYTES);
+        }
+    }
+
+    private void take(long bytes) {
+        remainingBytes -= bytes;
+        if (remainingBytes < 0 && !exceeded) {
+            takeMore();
+        }
+    }
+
+    private void takeMore() {
+        // Take more than is needed, so that a large response does not go to the pool for every row.
+        long moreBytes = takenBytes / 8 - remainingBytes;
+        if (pool != null && pool.take(takenBytes, moreBytes)) {
+            takenBytes += moreBytes;
+            remainingBytes += moreBytes;
+            return;
+        }
+        exceeded = true;
+        if (pool != null && takenBytes <= Pool.SHORT_BYTES) {
+            // Release now: these bytes may come from the share reserved for responses that stay small.
+            pool.release(takenBytes);
+            takenBytes = 0;
+        }
+    }
+
+    /** Returns whether the response is incomplete because it exceeded the budget. */
+    public boolean isExceeded() {
+        return exceeded;
+    }
+
+    /** Releases everything charged so far, so that the response can be built again. */
+    void restart() {
+        Runnable release = end();
+        if (release != null) {
+            release.run();
+        }
+    }
+
+    /**
+     * Resets the budget for the next response. Returns a task to run, on any thread, once the finished response is no
+     * longer held: it releases the memory to the pool. Returns null if there is nothing to release.
+     */
+    public @Nullable Runnable end() {
+        remainingBytes = UNCOUNTED_BYTES;
+        exceeded = false;
+        Pool from = pool;
+        long bytes = takenBytes;
+        if (from == null || bytes == 0) {
+            return null;
+        }
+        takenBytes = 0;
+        return () -> from.release(bytes);
+    }
+
+    /** Returns the number of reads that were skipped because no caller waited for the response. */
+    public long skippedReads() {
+        return skippedReads;
+    }
+
+    /**
+     * The memory that all responses of a member share until they are sent. Thread-safe.
+     *
+     * <p>A quarter is reserved for small responses. Of the rest, a response may not take more than it leaves free, so
+     * there is always room for another. (Network switches divide their buffers like this: Choudhury and Hahne, "Dynamic
+     * queue length thresholds".)
+     */
+    public static final class Pool {
+
+        private static final long SHORT_BYTES = 64 * 1024;
+
+        private final long sizeBytes;
+        private final long reservedBytes;
+        private final AtomicLong freeBytes;
+        private final HeapBudget heap;
+
+        /** @param sizeBytes the pool's capacity; a single response may take up to three eighths of it */
+        public Pool(long sizeBytes) {
+            this(sizeBytes, HeapBudget.unlimited());
+        }
+
+        public Pool(long sizeBytes, HeapBudget heap) {
+            this.heap = heap;
+            this.sizeBytes = sizeBytes;
+            this.reservedBytes = sizeBytes / 4;
+            this.freeBytes = new AtomicLong(sizeBytes);
+            heap.charge(Part.REQUESTS, this::takenBytes);
+        }
+
+        /** Reserves more memory for a response that already holds {@code takenBytes}; false if there is no room. */
+        private boolean take(long takenBytes, long moreBytes) {
+            long grownBytes = takenBytes + moreBytes;
+
+            if (grownBytes > SHORT_BYTES
+                    && takenBytes() + moreBytes > HeapBudget.REQUEST_BYTES_MIN
+                    && moreBytes > heap.freeBytes()) {
+                return false;
+            }
+            long toLeaveBytes = grownBytes <= SHORT_BYTES ? 0 : reservedBytes + grownBytes;
+            long free = freeBytes.get();
+            while (free - moreBytes >= toLeaveBytes) {
+                if (freeBytes.compareAndSet(free, free - moreBytes)) {
+                    return true;
+                }
+                free = freeBytes.get();
+            }
+            return false;
+        }
+
+        private void release(long bytes) {
+            freeBytes.addAndGet(bytes);
+        }
+
+        public long takenBytes() {
+            return sizeBytes - freeBytes.get();
+        }
+
+        public long freeBytes() {
+            return freeBytes.get();
+        }
+    }
+}
