@@ -31,6 +31,7 @@
     <module>ops/etcd-proxy</module>
     <module>ops/backup</module>
     <module>ops/kubernetes-objects</module>
+    <module>ops/health</module>
     <module>ops/console</module>
     <module>ops/lifecycle</module>
     <module>ops/migration</module>
@@ -427,6 +428,11 @@
       <dependency>
         <groupId>io.garboard</groupId>
         <artifactId>encryption</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.garboard</groupId>
+        <artifactId>health</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

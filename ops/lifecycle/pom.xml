@@ -32,7 +32,7 @@
     </dependency>
     <dependency>
       <groupId>io.garboard</groupId>
-      <artifactId>console</artifactId>
+      <artifactId>health</artifactId>
     </dependency>
     <dependency>
       <groupId>org.jspecify</groupId>

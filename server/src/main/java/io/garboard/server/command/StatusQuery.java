@@ -1,11 +1,11 @@
 package io.garboard.server.command;
 
-import io.garboard.console.health.ProblemCode;
 import io.garboard.console.overview.Overviews;
 import io.garboard.console.overview.Splits;
 import io.garboard.console.wire.Finding;
 import io.garboard.console.wire.MemberOverview;
 import io.garboard.console.wire.OverviewResponse;
+import io.garboard.health.ProblemCode;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.ArrayList;

@@ -1,8 +1,8 @@
 package io.garboard.server.wiring;
 
-import io.garboard.console.health.Check;
-import io.garboard.console.health.Problem;
-import io.garboard.console.health.ProblemCode;
+import io.garboard.health.Check;
+import io.garboard.health.Problem;
+import io.garboard.health.ProblemCode;
 import io.garboard.proxy.transport.Rejections;
 import java.io.IOException;
 import java.nio.channels.SocketChannel;

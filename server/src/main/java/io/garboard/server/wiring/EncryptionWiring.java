@@ -2,8 +2,6 @@ package io.garboard.server.wiring;
 
 import io.garboard.backup.Evidence;
 import io.garboard.config.YamlSection.InvalidConfigException;
-import io.garboard.console.health.Problem;
-import io.garboard.console.health.ProblemCode;
 import io.garboard.core.command.EncryptionState;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.row.RowDecryptor;
@@ -20,6 +18,8 @@ import io.garboard.encryption.keyring.KeyringEditor;
 import io.garboard.encryption.keyring.KeyringUnwrapper;
 import io.garboard.encryption.member.MemberEncryption;
 import io.garboard.encryption.member.StateDecryption;
+import io.garboard.health.Problem;
+import io.garboard.health.ProblemCode;
 import io.garboard.proxy.encryption.EncryptionMeters;
 import io.garboard.proxy.encryption.MeteredKeyService;
 import io.garboard.proxy.metrics.MetricsRegistry;

@@ -1,8 +1,8 @@
 package io.garboard.server.wiring;
 
-import io.garboard.console.health.Check;
-import io.garboard.console.health.Problem;
-import io.garboard.console.health.ProblemCode;
+import io.garboard.health.Check;
+import io.garboard.health.Problem;
+import io.garboard.health.ProblemCode;
 import io.garboard.proxy.tls.PeerTlsConfig;
 import io.garboard.proxy.tls.PemFile;
 import io.garboard.proxy.tls.TlsConfig;

@@ -1,12 +1,12 @@
 package io.garboard.server.wiring;
 
 import io.garboard.config.ErrorText;
-import io.garboard.console.health.Problem;
-import io.garboard.console.health.ProblemCode;
 import io.garboard.core.member.state.RemovalListener;
 import io.garboard.core.peer.Survey;
 import io.garboard.core.peer.wire.ManagedStatus;
 import io.garboard.core.task.ProcessThreads;
+import io.garboard.health.Problem;
+import io.garboard.health.ProblemCode;
 import io.garboard.lifecycle.restore.StoreBackups;
 import io.garboard.lifecycle.selfmanaged.Action;
 import io.garboard.lifecycle.selfmanaged.Reconciler;

@@ -2,7 +2,6 @@ package io.garboard.server.wiring;
 
 import io.garboard.console.BlockingCallback;
 import io.garboard.console.ConsoleService;
-import io.garboard.console.health.ProblemList;
 import io.garboard.console.overview.Overviews;
 import io.garboard.console.wire.OverviewRequest;
 import io.garboard.console.wire.OverviewResponse;
@@ -10,6 +9,7 @@ import io.garboard.core.peer.wire.ManagedStatus;
 import io.garboard.core.service.Caller;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.wal.WalIdentity;
+import io.garboard.health.ProblemList;
 import io.garboard.lifecycle.selfmanaged.Reconciler;
 import io.garboard.lifecycle.startup.Waiter;
 import io.garboard.proxy.StartTimeoutExtension;

@@ -4,6 +4,7 @@ import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideOutsideOfPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideOutsideOfPackages;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
@@ -32,6 +33,7 @@ class ModuleArrowRules {
     private static final String BACKUP = "io.garboard.backup..";
     private static final String S3 = "io.garboard.backup.s3..";
     private static final String CONSOLE = "io.garboard.console..";
+    private static final String HEALTH = "io.garboard.health..";
     private static final String LIFECYCLE = "io.garboard.lifecycle..";
     private static final String MIGRATION = "io.garboard.migration..";
     private static final String UNDELETE = "io.garboard.undelete..";
@@ -60,7 +62,7 @@ class ModuleArrowRules {
     @ArchTest
     static final ArchRule clientsOfThePortsKnowNoPluginAndNoKey = noClasses()
             .that()
-            .resideInAnyPackage(CONSOLE, MIGRATION, UNDELETE, CLIENT)
+            .resideInAnyPackage(CONSOLE, HEALTH, MIGRATION, UNDELETE, CLIENT)
             .should()
             .dependOnClassesThat()
             .resideInAnyPackage(SPI, BACKENDS, ENCRYPTION, BACKUP, PROXY, SERVER, "com.linecorp.armeria..");
@@ -143,7 +145,7 @@ class ModuleArrowRules {
             .resideInAPackage(CORE)
             .should()
             .dependOnClassesThat()
-            .resideInAnyPackage(ENCRYPTION, BACKUP, CONSOLE, MIGRATION, PROXY, SERVER);
+            .resideInAnyPackage(ENCRYPTION, BACKUP, CONSOLE, HEALTH, MIGRATION, PROXY, SERVER);
 
     @ArchTest
     static final ArchRule encryptionKnowsItsSpiAndNothingElseOfGarboard = noClasses()
@@ -211,7 +213,14 @@ class ModuleArrowRules {
             .resideInAPackage(PROXY)
             .should()
             .dependOnClassesThat()
-            .resideInAnyPackage(CONSOLE, MIGRATION, UNDELETE, BACKUP);
+            .resideInAnyPackage(CONSOLE, HEALTH, MIGRATION, UNDELETE, BACKUP);
+
+    @ArchTest
+    static final ArchRule lifecycleAndHealthUseOnlyTheMessagesOfTheConsole = noClasses()
+            .that()
+            .resideInAnyPackage(LIFECYCLE, HEALTH)
+            .should()
+            .dependOnClassesThat(resideInAPackage(CONSOLE).and(resideOutsideOfPackage("io.garboard.console.wire..")));
 
     @ArchTest
     static final ArchRule aCallDoesNotKnowHowItIsFramed = noClasses()

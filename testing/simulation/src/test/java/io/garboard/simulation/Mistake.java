@@ -5,8 +5,8 @@ import static io.garboard.simulation.Setup.Kind.PLAIN;
 import static io.garboard.simulation.Setup.Kind.SELF_MANAGED;
 import static io.garboard.simulation.Violation.require;
 
-import io.garboard.console.health.ProblemCode;
 import io.garboard.console.wire.Finding;
+import io.garboard.health.ProblemCode;
 import io.garboard.lifecycle.selfmanaged.Waiting;
 import java.io.IOException;
 import java.nio.file.Path;

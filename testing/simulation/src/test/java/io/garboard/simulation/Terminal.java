@@ -2,9 +2,9 @@ package io.garboard.simulation;
 
 import static io.garboard.simulation.Violation.require;
 
-import io.garboard.console.health.ProblemCode;
 import io.garboard.console.wire.MemberOverview;
 import io.garboard.console.wire.OverviewResponse;
+import io.garboard.health.ProblemCode;
 import io.garboard.server.command.StatusQuery;
 import io.garboard.server.command.StatusReport;
 import java.io.IOException;

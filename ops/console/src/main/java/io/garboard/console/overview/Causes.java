@@ -1,11 +1,11 @@
 package io.garboard.console.overview;
 
-import io.garboard.console.health.LinkAdvice;
-import io.garboard.console.health.ProblemCode;
 import io.garboard.console.wire.Finding;
 import io.garboard.console.wire.MemberOverview;
 import io.garboard.console.wire.MemberOverview.Role;
 import io.garboard.core.cluster.LinkError;
+import io.garboard.health.LinkAdvice;
+import io.garboard.health.ProblemCode;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

@@ -1,8 +1,6 @@
 package io.garboard.console.overview;
 
 import io.garboard.console.BlockingCallback;
-import io.garboard.console.health.PeerCheck;
-import io.garboard.console.health.ProblemList;
 import io.garboard.console.wire.MemberOverview;
 import io.garboard.console.wire.MemberOverview.Role;
 import io.garboard.console.wire.OverviewResponse;
@@ -12,6 +10,8 @@ import io.garboard.core.service.RequestContext;
 import io.garboard.etcd.rpc.MemberListRequest;
 import io.garboard.etcd.rpc.MemberListResponse;
 import io.garboard.etcd.rpc.StatusResponse;
+import io.garboard.health.PeerCheck;
+import io.garboard.health.ProblemList;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

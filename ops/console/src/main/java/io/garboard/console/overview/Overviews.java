@@ -1,11 +1,11 @@
 package io.garboard.console.overview;
 
-import io.garboard.console.health.ProblemCode;
 import io.garboard.console.wire.Finding;
 import io.garboard.console.wire.MemberOverview;
 import io.garboard.console.wire.MemberOverview.Role;
 import io.garboard.console.wire.OverviewResponse;
 import io.garboard.core.cluster.LinkError;
+import io.garboard.health.ProblemCode;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;

@@ -1,9 +1,9 @@
 package io.garboard.console.overview;
 
-import io.garboard.console.health.ProblemCode;
 import io.garboard.console.wire.Finding;
 import io.garboard.console.wire.MemberOverview;
 import io.garboard.console.wire.OverviewResponse;
+import io.garboard.health.ProblemCode;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;

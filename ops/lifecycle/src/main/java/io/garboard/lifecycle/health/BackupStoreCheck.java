@@ -2,9 +2,9 @@ package io.garboard.lifecycle.health;
 
 import io.garboard.backup.BackupTask;
 import io.garboard.backup.OtherLineage;
-import io.garboard.console.health.Check;
-import io.garboard.console.health.Problem;
-import io.garboard.console.health.ProblemCode;
+import io.garboard.health.Check;
+import io.garboard.health.Problem;
+import io.garboard.health.ProblemCode;
 import io.garboard.lifecycle.selfmanaged.Action;
 import java.util.function.Consumer;
 import java.util.function.Supplier;

@@ -1,14 +1,14 @@
 package io.garboard.lifecycle.health;
 
-import io.garboard.console.health.Check;
-import io.garboard.console.health.LinkAdvice;
-import io.garboard.console.health.MemberCheck;
-import io.garboard.console.health.Problem;
-import io.garboard.console.health.ProblemCode;
 import io.garboard.core.cluster.ClusterMember;
 import io.garboard.core.cluster.LinkError;
 import io.garboard.core.member.MembershipControl;
 import io.garboard.core.member.RaftMember;
+import io.garboard.health.Check;
+import io.garboard.health.LinkAdvice;
+import io.garboard.health.MemberCheck;
+import io.garboard.health.Problem;
+import io.garboard.health.ProblemCode;
 import io.garboard.lifecycle.startup.StartFlags;
 import java.util.Collections;
 import java.util.List;

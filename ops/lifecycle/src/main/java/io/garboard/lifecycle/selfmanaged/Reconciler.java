@@ -1,6 +1,5 @@
 package io.garboard.lifecycle.selfmanaged;
 
-import io.garboard.console.health.Problem;
 import io.garboard.core.cluster.ClusterMember;
 import io.garboard.core.datadir.DataDir;
 import io.garboard.core.datadir.Exclusion;
@@ -12,6 +11,7 @@ import io.garboard.core.peer.Survey;
 import io.garboard.core.peer.wire.ManagedMember;
 import io.garboard.core.peer.wire.ManagedStatus;
 import io.garboard.core.peer.wire.StoredBackups;
+import io.garboard.health.Problem;
 import io.garboard.lifecycle.selfmanaged.Waiting.Reason;
 import java.io.IOException;
 import java.util.ArrayList;

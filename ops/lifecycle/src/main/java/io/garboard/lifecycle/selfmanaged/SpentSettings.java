@@ -1,9 +1,9 @@
 package io.garboard.lifecycle.selfmanaged;
 
-import io.garboard.console.health.Problem;
-import io.garboard.console.health.ProblemCode;
 import io.garboard.core.cluster.ClusterMember;
 import io.garboard.core.peer.wire.ManagedMember;
+import io.garboard.health.Problem;
+import io.garboard.health.ProblemCode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;

@@ -1,11 +1,11 @@
 package io.garboard.lifecycle.selfmanaged;
 
-import io.garboard.console.health.Problem;
-import io.garboard.console.health.ProblemCode;
 import io.garboard.core.peer.Survey;
 import io.garboard.core.peer.wire.ManagedStatus;
 import io.garboard.core.peer.wire.ManagedStatus.State;
 import io.garboard.core.peer.wire.StoredBackups;
+import io.garboard.health.Problem;
+import io.garboard.health.ProblemCode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;

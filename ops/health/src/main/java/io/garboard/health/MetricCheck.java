@@ -1,4 +1,4 @@
-package io.garboard.console.health;
+package io.garboard.health;
 
 import java.nio.file.Path;
 import java.time.Duration;

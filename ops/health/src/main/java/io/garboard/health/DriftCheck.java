@@ -1,4 +1,4 @@
-package io.garboard.console.health;
+package io.garboard.health;
 
 import io.garboard.console.wire.MemberHealth;
 import io.garboard.core.service.MemberReport;

@@ -1,4 +1,4 @@
-package io.garboard.console.health;
+package io.garboard.health;
 
 import java.io.File;
 import java.nio.file.Path;

@@ -1,11 +1,8 @@
-package io.garboard.console.health;
+package io.garboard.health;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.garboard.console.overview.Overviews;
 import io.garboard.console.wire.Finding;
-import io.garboard.console.wire.MemberOverview;
-import io.garboard.console.wire.OverviewResponse;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -69,27 +66,5 @@ class ProblemListTest {
                     + code.severity() + " |";
             assertThat(rows).as(start).anyMatch(row -> row.startsWith(start));
         }
-    }
-
-    @Test
-    void responsesOfPartitionedMembersAreCombined() {
-        after(0, ProblemCode.DISK_SLOW.of("slow"), ProblemCode.KEY_SERVICE_DOWN.of("down"));
-        OverviewResponse.Builder first = OverviewResponse.newBuilder().addAllFindings(list.findings());
-        first.addMembersBuilder().setId("a").setName("m1").setRole(MemberOverview.Role.LEADER);
-        first.addMembersBuilder().setId("b").setName("m2");
-        Finding same = list.findings().get(0).toBuilder()
-                .setReportedBy(0, "m2")
-                .setSinceMillis(7)
-                .build();
-
-        OverviewResponse all =
-                Overviews.combine(List.of(Overviews.partial("m2", List.of(same)), first.build(), first.build()));
-
-        assertThat(all.getMembersList())
-                .extracting(MemberOverview::getRole)
-                .containsExactly(MemberOverview.Role.LEADER, MemberOverview.Role.WAITING);
-        assertThat(all.getFindingsList())
-                .extracting(found -> found.getCode() + found.getReportedByList() + found.getSinceMillis())
-                .containsExactly("key_service_down[m1, m2]7", "disk_slow[m1]100000");
     }
 }

@@ -1,4 +1,4 @@
-package io.garboard.console.health;
+package io.garboard.health;
 
 import io.garboard.core.service.MemberReport;
 import java.util.List;

@@ -1,4 +1,4 @@
-package io.garboard.console.health;
+package io.garboard.health;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

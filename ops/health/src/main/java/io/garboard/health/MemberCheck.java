@@ -1,4 +1,4 @@
-package io.garboard.console.health;
+package io.garboard.health;
 
 import io.garboard.core.disk.WalFsyncs;
 import io.garboard.core.service.Member;

@@ -1,4 +1,4 @@
-package io.garboard.console.health;
+package io.garboard.health;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.garboard.console.wire.MemberHealth;
