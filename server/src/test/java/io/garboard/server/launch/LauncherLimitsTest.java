@@ -46,6 +46,13 @@ class LauncherLimitsTest {
         assertThat(fullestPercent).isLessThanOrEqualTo(number(options, "InitiatingHeapOccupancyPercent"));
     }
 
+    @Test
+    void withoutALimitG1KeepsItsOwnMarkingThreshold(@TempDir Path root) throws Exception {
+        assertThat(launch(root, "0::/", "memory.max", "max", ""))
+                .contains("UseG1GC", "MinHeapFreeRatio=10")
+                .doesNotContain("IHOP", "InitiatingHeapOccupancyPercent");
+    }
+
     private static int number(String options, String name) {
         return Pattern.compile("-XX:" + name + "=(\\d+)")
                 .matcher(options)
