@@ -94,6 +94,10 @@ final class DirectCall implements UpstreamCall {
             int bytes = unconsumedBytes;
             unconsumedBytes = 0;
             connection.returnToWindow(stream, bytes);
+            if (listener.isBudgeted() && leftBytes > 0) {
+                // The budget has admitted the whole message, which would take many round trips in the small window.
+                connection.widenOnce(stream, leftBytes);
+            }
         }
     }
 

@@ -299,10 +299,20 @@ final class DirectConnection implements UpstreamConnection {
 
     /** Gives a stream the full window. All start with a watch's, because a window cannot be taken back. */
     void widen(int stream) {
+        resizeWindow(stream, STREAM_WINDOW_BYTES - WATCH_WINDOW_BYTES);
+    }
+
+    /** Lets the server send so many bytes beyond the stream's window. Later updates refill only the window. */
+    void widenOnce(int stream, int bytes) {
+        resizeWindow(stream, bytes);
+        resizeWindow(stream, -bytes);
+    }
+
+    private void resizeWindow(int stream, int changeBytes) {
         Http2Stream open = http2.stream(stream);
         if (open != null) {
             try {
-                http2.local().flowController().incrementWindowSize(open, STREAM_WINDOW_BYTES - WATCH_WINDOW_BYTES);
+                http2.local().flowController().incrementWindowSize(open, changeBytes);
                 flushSoon();
             } catch (Http2Exception e) {
                 close(String.valueOf(e.getMessage()));

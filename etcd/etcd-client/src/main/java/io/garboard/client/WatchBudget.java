@@ -77,16 +77,16 @@ final class WatchBudget {
                 } else {
                     holders.add(this);
                 }
-                if (bytes > maxBytes) {
-                    // A client that resumed would only meet the same revision again.
-                    end(Status.RESOURCE_EXHAUSTED.withDescription(EtcdError.ANSWER_TOO_LARGE.text()));
-                }
+
                 while (totalBytes > maxBytes) {
+                    // The client of a dominant stream must not resume, since it would meet the same revision again.
                     holders.stream()
                             .filter(holder -> holder.bytes > maxBytes / 2)
                             .findFirst()
-                            .orElse(holders.iterator().next())
-                            .end(Status.UNAVAILABLE);
+                            .ifPresentOrElse(
+                                    dominant -> dominant.end(Status.RESOURCE_EXHAUSTED.withDescription(
+                                            EtcdError.ANSWER_TOO_LARGE.text())),
+                                    () -> holders.iterator().next().end(Status.UNAVAILABLE));
                 }
             }
         }
@@ -115,7 +115,8 @@ final class WatchBudget {
                 if (closed) {
                     return false;
                 }
-                if (turns.containsKey(caller) || (arrivingBytes > 0 && arrivingBytes + responseBytes > maxBytes / 4)) {
+                // The response's own size is ignored, or smaller ones could overtake it for ever.
+                if (turns.containsKey(caller) || arrivingBytes > maxBytes / 6) {
                     waiting.add(this);
                     return false;
                 }

@@ -35,7 +35,13 @@ class WatchBudgetTest {
         account("small", connection()).add(10);
         account("large", connection()).add(95);
 
-        assertThat(heard).containsExactly("large UNAVAILABLE");
+        assertThat(heard).containsExactly("large RESOURCE_EXHAUSTED");
+    }
+
+    @Test
+    void aLargeResponseDoesNotWaitForEverySmallOne() {
+        assertThat(account("small", connection()).tryBeginTurn(1)).isTrue();
+        assertThat(account("large", connection()).tryBeginTurn(30)).isTrue();
     }
 
     @Test
