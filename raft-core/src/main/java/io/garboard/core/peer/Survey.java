@@ -48,7 +48,7 @@ public record Survey(
     /** Returns a message that explains why {@link #of} is null for the member. */
     public String noResponseReason(ManagedMember member) {
         ManagedStatus other = responses.get(member.getPeerUrlsList());
-        return member.getName() + " does not answer ("
+        return member.getName() + " does not respond ("
                 + (other != null
                         ? other.getName() + " has its peer URL"
                         : errors.getOrDefault(member.getPeerUrlsList(), "not asked yet"))

@@ -118,7 +118,7 @@ class LastCopyTest extends SelfManagedMembers {
         awaitBackup();
         members.get(2).stop();
         configure("restore: {id: a, to-revision: 2}");
-        awaitLog(founder, "but m3 does not answer");
+        awaitLog(founder, "but m3 does not respond");
         assertThat(founder.dataDirectory().resolve("member/restore/backend")).isNotEmptyDirectory();
 
         // A kill loses only the staging, and the backups go on beyond it.

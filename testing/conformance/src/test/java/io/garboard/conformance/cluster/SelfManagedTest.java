@@ -35,7 +35,7 @@ class SelfManagedTest extends SelfManagedMembers {
         ServerProcess second = members.get(1);
         start(first);
         start(second);
-        awaitReadyz(first, "m3 does not answer");
+        awaitReadyz(first, "m3 does not respond");
         start(members.get(2));
         awaitVoters(3);
         for (String command :
