@@ -27,7 +27,7 @@ public record AccessRules(Set<String> corsOrigins, Set<String> hostWhitelist) {
         hostWhitelist = Set.copyOf(hostWhitelist);
     }
 
-    /** Returns whether the origin may read health, version and metrics. As in etcd, all may unless some are listed. */
+    /** Returns whether the origin may read health, version and metrics. Any origin may if {@code --cors} is unset. */
     public boolean allowsOrigin(String origin) {
         return corsOrigins.isEmpty() || allowsApiOrigin(origin);
     }

@@ -20,7 +20,7 @@ final class LeaderMonitor {
         this.calls = calls;
     }
 
-    /** Call once per election timeout. */
+    /** Ends the streams that this member cannot serve at present. Call once per election timeout. */
     void check() {
         checksWithoutLeader = member.hasLeader() ? 0 : checksWithoutLeader + 1;
         if (checksWithoutLeader >= CHECKS_WITHOUT_LEADER_MAX) {

@@ -72,7 +72,7 @@ public final class ListenerPorts {
                 .toList();
     }
 
-    /** Returns once the server listens on all these URLs. */
+    /** Starts a server, and returns it once it listens on all these URLs. */
     static Server start(List<ListenUrl> urls, ServerBuilder builder) throws IOException {
         add(urls, builder);
         Server started = builder.build();

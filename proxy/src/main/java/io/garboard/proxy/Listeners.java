@@ -200,7 +200,7 @@ final class Listeners {
         return loaded == null ? 0 : loaded.expirySeconds();
     }
 
-    /** Null if nothing is served over TLS. */
+    /** Returns the listeners' TLS state, or null if TLS is not configured or not loaded yet. */
     @Nullable
     ReloadingTls tls() {
         return tls;

@@ -97,7 +97,6 @@ public record ProxyConfig(
         return 5_000 + 2 * electionTimeoutMillis;
     }
 
-    /** Starts from etcd's defaults. */
     public static Builder builder(Versions versions) {
         return new Builder(versions);
     }

@@ -210,8 +210,8 @@ public final class ProxyServer {
     }
 
     /**
-     * Sends GOAWAY, so that clients move to another member, and ends long-lived streams. Serves every other call that
-     * is running or in transit, and only then {@link #drain refuses} new ones. Returns false on timeout.
+     * Sends GOAWAY, so that clients move to another member, and ends long-lived streams. Serves the other calls that
+     * are running or in transit, and then calls {@link #drain} to refuse new ones. Returns false on timeout.
      */
     public boolean shutDown(long timeoutMillis) throws InterruptedException {
         long deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMillis);

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 public final class StartTimeoutExtension implements AutoCloseable {
     private static final long INTERVAL_MILLIS = 10_000;
 
-    /** Two minutes, so that the last extension leaves the rest of the startup more than systemd's default of 90 s. */
+    /** Asks systemd for two more minutes, so the rest of the startup gets at least the default timeout of 90 s. */
     private static final String EXTEND = "EXTEND_TIMEOUT_USEC=" + TimeUnit.MINUTES.toMicros(2);
 
     private final CountDownLatch closed = new CountDownLatch(1);

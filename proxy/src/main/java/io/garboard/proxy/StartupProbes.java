@@ -21,12 +21,12 @@ public final class StartupProbes implements AutoCloseable {
     private final EventLoops loop = new EventLoops(1, "garboard-startup");
     private @Nullable Server server;
 
-    /** @param activity the reason that readiness probes are given */
+    /** @param activity describes the work in progress; readiness probes fail with this text */
     public StartupProbes(ProxyConfig config, String activity) throws IOException {
         this(config, () -> activity, null);
     }
 
-    /** Starts listening. Readiness probes get the current {@code activity} as their reason; metrics are optional. */
+    /** Starts listening. Readiness probes fail with the text from {@code activity}; {@code metrics} may be null. */
     public StartupProbes(ProxyConfig config, Supplier<String> activity, @Nullable MetricsScrape metrics)
             throws IOException {
         try {

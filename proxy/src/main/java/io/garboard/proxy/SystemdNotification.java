@@ -17,7 +17,7 @@ public final class SystemdNotification {
 
     private SystemdNotification() {}
 
-    /** Reports readiness to {@code NOTIFY_SOCKET}'s path, or abstract name after {@code @}. A failure is only logged. */
+    /** Tells systemd that the service is ready, and only logs a failure. {@code socket} is {@code NOTIFY_SOCKET}. */
     public static void ready(String socket) throws InterruptedException {
         var unused = send(socket, "READY=1");
     }

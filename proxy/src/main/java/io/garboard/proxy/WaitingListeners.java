@@ -47,7 +47,7 @@ public final class WaitingListeners implements AutoCloseable {
         this.overview = overview;
         try {
             tls = config.tls() == null ? null : new ReloadingTls(config.tls());
-            // With SO_REUSEPORT, this listener would take connections from the process that shares the port.
+            // With SO_REUSEPORT, skip the client URLs: listening would take connections from the other process.
             listen(
                     config.reusePort() ? List.of() : config.clientUrls(),
                     server -> server.childChannelPipelineCustomizer(pipeline -> pipeline.addFirst(new SettingsGate()))

@@ -25,7 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.logging.LogManager;
 
-/** The main class. The first argument is the command, where {@code etcd} runs the server under etcd's name. */
+/** The main class. The first argument is the command; {@code etcd} runs the server under etcd's name. */
 public final class Garboard {
 
     /** The property that the launcher sets if stdout is a terminal. System.console() varies between Java releases. */

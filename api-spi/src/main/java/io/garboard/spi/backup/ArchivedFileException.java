@@ -4,8 +4,8 @@ import java.io.IOException;
 import java.io.Serial;
 
 /**
- * A file is intact but in cold storage, and cannot be read until an operator retrieves it. The routine check of old backups' keys
- * skips such a file. A restore that needs it fails with this message.
+ * Thrown when a backup file is intact but in cold storage, so it cannot be read until an operator retrieves it. The
+ * routine check of old backups' encryption keys skips such a file. A restore that needs it fails with this message.
  */
 public final class ArchivedFileException extends IOException {
 

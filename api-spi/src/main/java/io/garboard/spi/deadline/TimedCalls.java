@@ -35,7 +35,7 @@ public final class TimedCalls {
     /** The threads of workers whose call timed out or was interrupted. Guarded by this. */
     private final Set<ExecutorService> stuck = new HashSet<>();
 
-    /** Finished workers' threads, reused so that calls work even if no thread can be started. Guarded by this. */
+    /** Finished workers' threads, kept for reuse because starting a new thread can fail. Guarded by this. */
     private final Deque<ThreadPoolExecutor> idle = new ArrayDeque<>();
 
     /** Creates an instance. Use one per store or service, so that a hanging one does not block the others. */

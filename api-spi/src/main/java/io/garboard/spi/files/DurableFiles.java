@@ -47,7 +47,7 @@ public final class DurableFiles {
         try {
             fsync(parent);
         } catch (AccessDeniedException e) {
-            // A write-only parent cannot be opened. Journaling file systems commit the entry with the new directory.
+            // A write-only parent cannot be fsynced. On journaling file systems, fsyncing the new directory suffices.
             fsync(directory);
         }
     }

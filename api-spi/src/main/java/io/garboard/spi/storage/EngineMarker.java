@@ -12,7 +12,8 @@ import java.util.stream.Stream;
  * The file {@code ENGINE} in a storage directory, which names the backend that owns the directory.
  *
  * <p>It contains the provider's name and a line feed, in ASCII. It is written, fsynced and renamed into place before
- * any other file, so a directory with data has a complete marker. Only a copy is marked last ({@link #mark}).
+ * any other file, so a directory with data has a complete marker. The exception is a copy of a backend's files, which
+ * gets its marker last: see {@link #mark}.
  */
 public final class EngineMarker {
 

@@ -28,8 +28,8 @@ public final class StorageException extends Exception {
          */
         CORRUPT,
         /**
-         * The storage cannot be opened as configured: the directory is another backend's or is locked, or an option is
-         * unknown or invalid. Nothing was changed.
+         * The storage cannot be opened or copied as requested: for example, the directory is another backend's, locked
+         * or inaccessible, or an option is unknown or invalid. Nothing was changed.
          */
         REFUSED
     }
@@ -37,7 +37,10 @@ public final class StorageException extends Exception {
     @Serial
     private static final long serialVersionUID = 1;
 
-    /** The C library's texts for EIO, ENOSPC, EDQUOT, ENOMEM, EACCES, EPERM, EROFS, EMFILE and ESTALE, and the JDK's for mmap. */
+    /**
+     * Matches the messages of operating system errors: the C library's texts for EIO, ENOSPC, EDQUOT, ENOMEM, EACCES,
+     * EPERM, EROFS, EMFILE and ESTALE, and the JDK's text for a failed mmap.
+     */
     private static final Pattern SYSTEM_ERROR =
             Pattern.compile("Input/output error|I/O error|No space left|uota exceeded"
                     + "|Cannot allocate memory|Out of memory|Permission denied|Operation not permitted|Read-only file system"
@@ -59,8 +62,8 @@ public final class StorageException extends Exception {
     }
 
     /**
-     * Creates a {@link Kind#CORRUPT} failure for stored bytes that are wrong, as opposed to an I/O error. The member
-     * never uses these files again: it rebuilds the backend from its peers, or stays down.
+     * Creates a {@link Kind#CORRUPT} failure for stored bytes that are wrong, as opposed to an I/O error. If
+     * {@link #isDamage} holds, the member abandons these files: it rebuilds the backend from its peers, or stays down.
      */
     public static StorageException damage(String message) {
         StorageException failure = new StorageException(Kind.CORRUPT, message);
@@ -77,8 +80,8 @@ public final class StorageException extends Exception {
 
     /**
      * Returns whether this exception came from {@link #damage(String)}, and neither it nor a cause reports an operating
-     * system error. Such an error can be temporary, and hit every member at once. After any other CORRUPT failure, the
-     * next start verifies all rows.
+     * system error. Such an error can be temporary, and hit every member at once. If this returns false for a CORRUPT
+     * failure, the member verifies all rows at its next start, instead of rebuilding the backend right away.
      */
     public boolean isDamage() {
         return damage

@@ -52,7 +52,7 @@ public final class StorageFiles {
         }
     }
 
-    /** Records a failed fsync in a marker file. The marker need only last as long as the page cache. */
+    /** Records a failed fsync in a marker file. The marker is not fsynced, since it is not needed after a reboot. */
     public static void noteFailedForce(Path directory) {
         try {
             Files.write(directory.resolve(FSYNC_FAILED_MARKER), new byte[0]);

@@ -26,7 +26,10 @@ final class Compaction {
     /** The maximum number of changed rows to copy in the final step, while commits are blocked. */
     private static final int FINAL_KEYS_MAX = 256;
 
-    /** A copy that has written this multiple of the original file size cannot catch up, and is abandoned. */
+    /**
+     * The copy is abandoned as unable to catch up with commits once it has written this multiple of the original file
+     * size, or {@link #COPY_LIMIT_BYTES_MIN} if that is more.
+     */
     private static final int COPY_FACTOR_MAX = 8;
 
     private static final long COPY_LIMIT_BYTES_MIN = 1L << 30;
@@ -53,7 +56,7 @@ final class Compaction {
         this.temporary = files.temporary(number);
     }
 
-    /** Runs the compaction. Returns the number of bytes saved, or 0 if it was cancelled. */
+    /** Defragments the data file. Returns the number of bytes saved, or 0 if it was cancelled. */
     long run() throws StorageException {
         long before = storage.size().allocatedBytes();
         try {
@@ -96,7 +99,7 @@ final class Compaction {
         }
     }
 
-    /** Creates the temporary file, first deleting any leftover of an earlier compaction. */
+    /** Creates the temporary file, first deleting any leftover of an earlier attempt. */
     private Generation open() throws StorageException {
         try {
             DataFiles.delete(temporary);
@@ -156,7 +159,7 @@ final class Compaction {
         try {
             DataFiles.delete(temporary);
         } catch (IOException e) {
-            // The next start or compaction deletes the file. Do not mask the failure that ended this compaction.
+            // The next start or defragmentation deletes the file. Do not mask the original failure.
         }
     }
 

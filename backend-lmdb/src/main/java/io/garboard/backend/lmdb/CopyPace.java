@@ -15,11 +15,11 @@ interface CopyPace {
     void pause(Progress progress, BooleanSupplier stopped);
 
     /**
-     * The progress of a compaction.
+     * The progress of the copy that defragments the data file.
      *
      * @param stepNanos the duration of the last step
      * @param stepBytes the bytes that the last step wrote
-     * @param elapsedNanos the time since the compaction began
+     * @param elapsedNanos the time since the copy began
      * @param committedBytes the bytes that concurrent commits have written in that time
      */
     record Progress(long stepNanos, long stepBytes, long elapsedNanos, long committedBytes) {}

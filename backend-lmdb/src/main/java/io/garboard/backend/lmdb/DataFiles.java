@@ -14,7 +14,7 @@ import java.util.stream.Stream;
  * The files in an LMDB storage directory.
  *
  * <pre>
- * data-N.mdb        the data; a crash during a compaction may leave two, and the one with the higher number is current
+ * data-N.mdb        the data; a crash during defragmentation may leave two, of which the higher number is current
  * data-N.mdb-lock   LMDB's reader table, recreated at each start
  * data-N.mdb.tmp    an incomplete new data file; deleted at the next start
  * </pre>

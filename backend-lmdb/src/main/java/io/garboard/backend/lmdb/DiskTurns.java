@@ -7,8 +7,9 @@ import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 
 /**
- * Serializes the readahead of lists (multi-key reads) and cursor scans into turns of about 3 ms, so that other reads
- * wait no longer for the disk. While a list is reading, a scan gets a quarter of the time. Thread-safe.
+ * Makes multi-key reads and cursor scans take turns to read ahead, so that they do not flood the disk's queue and delay
+ * other reads. A multi-key read's turn has 8 to 64 disk requests, and aims to take 3 ms. While multi-key reads are
+ * active, a scan pauses after each turn for three times as long as the turn took, up to 100 ms. Thread-safe.
  */
 final class DiskTurns {
 
@@ -24,7 +25,7 @@ final class DiskTurns {
     private final LongSupplier clock;
     private final LongConsumer pause;
 
-    /** The average time per disk request. It adapts slowly, since an IOPS-limited volume is fast until it stalls. */
+    /** The average time per disk request. It adapts slowly, because a throttled volume alternates bursts and stalls. */
     private volatile long requestNanos = TURN_NANOS / REQUESTS_MIN;
 
     private volatile long listReadUntilNanos;

@@ -8,7 +8,7 @@ import java.util.function.BooleanSupplier;
  */
 final class EagerPace implements CopyPace {
 
-    /** Bounds memory use: LMDB keeps a step's dirty pages in memory until the step commits. */
+    /** The bytes copied per step at full speed. LMDB keeps them in memory until the step commits. */
     private static final long STEP_BYTES = 8L << 20;
 
     private static final double BUSY_BYTES_PER_SECOND = 1 << 20;

@@ -28,7 +28,7 @@ import org.lmdbjava.Txn;
  */
 final class Generation {
 
-    /** Reader slots in addition to those for views: for a file copy, the size calculation and a compaction. */
+    /** Reader slots in addition to those for views: for a file copy, the size calculation and defragmentation. */
     private static final int SPARE_READERS = 8;
 
     private static final int TABLES_MAX = 256;
@@ -212,7 +212,6 @@ final class Generation {
         }
     }
 
-    /** Returns LMDB's environment information as of the last commit. */
     EnvInfo info() {
         return env.info();
     }

@@ -9,8 +9,8 @@ import org.lmdbjava.EnvInfo;
  * Reserves part of LMDB's map for deletes. LMDB copies every page that it changes, so a completely full map cannot even
  * delete rows.
  *
- * <p>A batch with more puts than deletes is refused if it could fill the map beyond 80%. If the batch fits into half of
- * the file's free pages, the limit is 90%. Other batches may use the whole map.
+ * <p>A batch with more puts than deletes is refused if it could grow the file beyond 80% of the map, unless it fits
+ * into half of the file's free pages and the file takes at most 90% of the map. Other batches may use the whole map.
  */
 final class Headroom {
 

@@ -110,7 +110,6 @@ final class LmdbReadView implements ReadView {
         return reader;
     }
 
-    /** Throws unless this view and its storage are open. */
     void checkOpen() {
         if (closed || !reader.isOpen()) {
             throw new IllegalStateException("the read view of " + generation.file() + " has been closed");

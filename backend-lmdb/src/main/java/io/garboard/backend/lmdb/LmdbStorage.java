@@ -38,7 +38,7 @@ final class LmdbStorage implements StateMachineStorage {
 
     private final Object commitLock = new Object();
     private RowWriter writer; // guarded by commitLock
-    private @Nullable TouchedKeys touched; // guarded by commitLock; not null while a compaction copies
+    private @Nullable TouchedKeys touched; // guarded by commitLock; null unless defragmenting
     private @Nullable StorageException broken; // guarded by commitLock
     private boolean fsyncFailed; // guarded by commitLock
 
@@ -208,7 +208,7 @@ final class LmdbStorage implements StateMachineStorage {
             retired.removeIf(generation -> generation.readers().isClosed());
             long before = current.number();
             try {
-                // An earlier compaction may have failed to delete its old file, which holds old values.
+                // An earlier defragmentation may have failed to delete its old file, which holds old values.
                 DataFiles.delete(files.data(before - 1));
             } catch (IOException e) {
                 throw LmdbFailures.of(e, "delete", files.data(before - 1));
@@ -243,7 +243,7 @@ final class LmdbStorage implements StateMachineStorage {
         }
     }
 
-    /** The final step of a compaction, which runs while commits are blocked. */
+    /** The final step of a defragmentation, which runs while commits are blocked. */
     interface Finish {
         /**
          * Copies the last changes, and renames the new data file into place.

@@ -2,7 +2,7 @@ package io.garboard.backend.lmdb;
 
 import io.garboard.backend.lmdb.SystemMemory.Memory;
 
-/** Pages in parts of LMDB's memory map, on Linux only. Thread-safe, but the caller must hold a transaction. */
+/** Loads parts of LMDB's memory map from disk, on Linux only. Thread-safe, but the caller must hold a transaction. */
 final class MappedPages {
     static final int PAGE_BYTES = 4 << 10;
 
@@ -15,7 +15,7 @@ final class MappedPages {
     private static final int MADV_WILLNEED = 3;
     private static final int MADV_POPULATE_READ = 22;
 
-    /** A value below this size is stored in its leaf page, which LMDB has already read during the lookup. */
+    /** A value below this size is assumed to be in its leaf page, which LMDB has already read during the lookup. */
     private static final int OVERFLOW_BYTES_MIN = 2000;
 
     private MappedPages() {}
@@ -39,7 +39,7 @@ final class MappedPages {
 
     /**
      * Returns whether the page at {@code address} is in memory. Returns false if mincore fails, as it may under
-     * seccomp, because a needless readahead is cheap.
+     * seccomp, because a needless readahead is cheap. Returns true if the C library is not bound, as outside Linux.
      */
     static boolean isResident(long address) {
         Memory memory = SystemMemory.get();

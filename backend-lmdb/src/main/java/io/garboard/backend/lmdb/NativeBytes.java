@@ -17,15 +17,16 @@ import org.jspecify.annotations.Nullable;
  */
 final class NativeBytes {
 
-    /** {@link #trim} releases a larger buffer, so that one 64 MiB value does not hold that memory forever. */
+    /** The largest buffer that {@link #trim} keeps, so that one 64 MiB value does not hold that memory forever. */
     private static final int KEPT_BYTES = 1 << 20;
 
     private static final int INITIAL_BYTES = 512;
     private static final Runtime RUNTIME = Runtime.getSystemRuntime();
 
     /**
-     * A window is a 2 GiB ByteBuffer that starts at a multiple of 1 GiB, so any value of up to 1 GiB fits into one. The
-     * JIT compiles a copy through a ByteBuffer to a plain memory copy, whereas JNR's copy goes through JNI.
+     * The alignment of {@link #window}, as a power of two. That ByteBuffer spans 2 GiB of native memory from a multiple
+     * of 1 GiB, so any value of up to 1 GiB fits into one. The JIT compiles a copy through a ByteBuffer to a plain
+     * memory copy, whereas JNR's copy goes through JNI.
      */
     private static final int WINDOW_BITS = 30;
 
@@ -71,7 +72,6 @@ final class NativeBytes {
         return copy(sizeBytes);
     }
 
-    /** Returns the first {@code length} bytes in a new array. */
     byte[] copy(int length) {
         byte[] bytes = new byte[length];
         if (length > 0) {

@@ -9,11 +9,11 @@ import org.lmdbjava.GetOp;
 import org.lmdbjava.Txn;
 
 /**
- * Reads ahead for one list (a multi-key read) or cursor scan. The kernel's readahead is disabled for the map, because
+ * Reads ahead for one multi-key read or cursor scan. The kernel's readahead is disabled for LMDB's memory map, because
  * it would read dozens of unrelated rows with each row.
  *
- * <p>All lists and scans take {@link DiskTurns turns}. So on any disk, another read waits for at most one turn, plus
- * one page or readahead window per scan. Confined to the thread that holds the transaction.
+ * <p>Instances take {@link DiskTurns turns} to read large values. A single-key read thus waits for at most one turn,
+ * plus one page or readahead window per instance. Confined to the thread that holds the transaction.
  */
 final class Prefetch {
 
@@ -31,7 +31,7 @@ final class Prefetch {
     private final long[] ends;
     private int requests;
 
-    /** The number of a scan's upcoming overflow values that have already been prefetched. */
+    /** The number of large values ahead of a scan's cursor that have already been prefetched. */
     private long valuesAhead;
 
     private long leaf;
@@ -82,7 +82,7 @@ final class Prefetch {
         }
     }
 
-    /** Prefetches the cursor's value and the next ones if it is not in memory. Call before copying the value. */
+    /** Loads the cursor's value if it is large and not in memory, and may read ahead. Call before copying it. */
     void beforeValueCopy(Dbi<NativeBytes> table, Txn<NativeBytes> txn, Cursor<NativeBytes> cursor) {
         NativeBytes value = cursor.val();
         if (!MappedPages.hasOverflowPages(value)) {

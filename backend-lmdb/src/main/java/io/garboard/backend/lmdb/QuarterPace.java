@@ -5,9 +5,9 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
 /**
- * Limits a background compaction to a quarter of the time, leaving the CPU and the disk to client requests. So that the
- * copy finishes, pauses are shortened if it would be slower than {@value #BYTES_PER_SECOND_MIN} bytes a second, or than
- * twice the rate of concurrent commits.
+ * Limits background defragmentation to a quarter of the time, leaving the CPU and the disk to client requests. So that
+ * the copy finishes, pauses are shortened if it would be slower than {@value #BYTES_PER_SECOND_MIN} bytes a second, or
+ * than twice the rate of concurrent commits.
  */
 final class QuarterPace implements CopyPace {
 
@@ -15,10 +15,9 @@ final class QuarterPace implements CopyPace {
     private static final double COMMIT_RATE_FACTOR = 2;
     private static final long BYTES_PER_SECOND_MIN = 32L << 20;
 
-    /** A WAL fsync may wait behind one step, so a step is sized to take about as long as a WAL fsync. */
+    /** The bytes copied per step. Kept small, because a WAL fsync may have to wait for the disk to write one step. */
     private static final long STEP_BYTES = 256 << 10;
 
-    /** The interval at which a pause checks for cancellation. */
     private static final long CANCEL_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
     @Override

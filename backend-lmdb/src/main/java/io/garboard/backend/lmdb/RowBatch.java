@@ -14,7 +14,7 @@ import org.lmdbjava.Dbi;
  */
 final class RowBatch {
 
-    /** Until a large value turns out not to be in memory, only one in this many is checked with mincore. */
+    /** Only one in this many large values is checked for being in memory, until a check finds one that is not. */
     private static final int SAMPLE_ROWS = 16;
 
     private final List<byte[]> keys;

@@ -14,7 +14,7 @@ import org.lmdbjava.GetOp;
  */
 final class RowFinder {
 
-    /** The cap on n in the backoff: after n consecutive cursor steps miss, 2^n lookups do not try a step. */
+    /** Caps the backoff: after the next row was the wrong guess n times in succession, 2^n lookups do not try it. */
     private static final int MISSED_STEPS_MAX = 6;
 
     private final Dbi<NativeBytes> table;
@@ -24,7 +24,6 @@ final class RowFinder {
     private int missedSteps;
     private int lookupsUntilStep;
 
-    /** Creates a finder that uses {@code key} as its buffer for lookup keys. */
     RowFinder(Dbi<NativeBytes> table, Cursor<NativeBytes> cursor, NativeBytes key) {
         this.table = table;
         this.cursor = cursor;

@@ -113,7 +113,7 @@ final class RowWriter implements WriteBatch.Visitor {
         }
     }
 
-    /** Returns whether {@code key} sorts after every row of {@code table} and, if so, records it as the last key. */
+    /** Returns whether {@code key} sorts after the table's entry in {@link #lastKeys} and, if so, stores it there. */
     private boolean isLast(Table table, byte[] key) {
         byte[] last = lastKeys.computeIfAbsent(table, this::readLastKey);
         boolean isAfterLast = last == NONE || Arrays.compareUnsigned(key, last) > 0;

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 /** The C library's functions for mapped memory. They are bound lazily, since a small store never needs them. */
 final class SystemMemory {
 
-    /** The calls are used only on Linux, because the madvise constants differ on other systems. */
+    /** Whether this is Linux. The C functions are used only there, because madvise's constants differ elsewhere. */
     static final boolean IS_LINUX =
             System.getProperty("os.name", "").toLowerCase(Locale.ROOT).startsWith("linux");
 

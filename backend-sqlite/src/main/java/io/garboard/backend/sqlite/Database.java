@@ -53,7 +53,7 @@ final class Database {
         Database database = new Database(directory);
         try {
             database.deleteLeftovers();
-            // Files.exists also returns false on an I/O error, and an empty database would then replace the data.
+            // Not !Files.exists, which is also true on an I/O error: an empty database would then replace the data.
             if (Files.notExists(database.file)) {
                 database.create();
             }
@@ -157,7 +157,7 @@ final class Database {
         StorageFiles.noteFailedForce(directory);
     }
 
-    /** Rewrites the WAL after a failed fsync, since the next fsync would skip the pages that failed. */
+    /** Rewrites and fsyncs SQLite's WAL if an fsync has failed. Another fsync alone would skip the failed pages. */
     void repairFailedFsync() throws IOException {
         if (StorageFiles.hasFailedForce(directory)) {
             // Rewriting SQLite's WAL suffices: all unsynced data is in it, and will be checkpointed again.
@@ -169,7 +169,7 @@ final class Database {
         }
     }
 
-    /** Fsyncs SQLite's WAL, if it exists. Commits that have left it were fsynced by their checkpoint. */
+    /** Fsyncs SQLite's WAL, if it exists. The database file needs no fsync here, because each checkpoint fsyncs it. */
     void fsyncWal() throws IOException {
         if (Files.notExists(wal())) {
             return;

@@ -78,7 +78,6 @@ final class Reader {
         streams.remove(stream);
     }
 
-    /** Closes the connection; {@link #isOpen} is false from then on. */
     void shutDown() throws SQLException {
         open = false;
         connection.close();

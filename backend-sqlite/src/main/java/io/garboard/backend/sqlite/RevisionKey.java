@@ -44,7 +44,6 @@ final class RevisionKey {
         return main << (SUB_BITS + 1) | sub << 1 | (tombstone ? 1 : 0);
     }
 
-    /** Returns the revision key that a rowid encodes. */
     static byte[] unpack(long row) {
         boolean tombstone = (row & 1) != 0;
         ByteBuffer out = ByteBuffer.allocate(tombstone ? KEY_BYTES + 1 : KEY_BYTES)

@@ -5,7 +5,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import org.jspecify.annotations.Nullable;
 
-/** Scans one of a table's two SQL tables ({@link TableRows}). The caller holds the {@link Reader}'s monitor. */
+/** Scans one of the two SQL tables behind a {@link TableRows}. The caller holds the {@link Reader}'s monitor. */
 final class RowStream {
 
     private static final byte[] EMPTY = {};
@@ -56,7 +56,6 @@ final class RowStream {
         return key;
     }
 
-    /** Fetches the current row's value from the result set. */
     byte[] value() throws SQLException {
         return orEmpty(rows.getBytes(2));
     }

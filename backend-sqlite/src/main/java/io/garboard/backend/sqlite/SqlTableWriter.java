@@ -6,9 +6,9 @@ import java.sql.SQLException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes to one of the two SQL tables that store a table ({@link TableRows}). Operations wait for {@link #flush} in a
- * JDBC batch, which saves much of the driver's work per row. Switching between puts and deletes also flushes, so that
- * the later of two writes to a key wins. Confined to its {@link Writer}.
+ * Writes to one of the two SQL tables behind a {@link TableRows}. Operations are collected in a JDBC batch until
+ * {@link #flush}, which saves much of the driver's work per row. Switching between puts and deletes also flushes, so
+ * that the later of two writes to a key wins. Confined to its {@link Writer}.
  */
 final class SqlTableWriter {
 
@@ -54,7 +54,6 @@ final class SqlTableWriter {
         }
     }
 
-    /** Executes the pending JDBC batch, if any. */
     void flush() throws SQLException {
         if (waiting != null) {
             waiting.executeBatch();

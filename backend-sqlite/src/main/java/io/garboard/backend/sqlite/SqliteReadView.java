@@ -75,7 +75,6 @@ final class SqliteReadView implements ReadView {
         return !closed && reader.isOpen();
     }
 
-    /** Throws unless this view and its storage are open. */
     void checkOpen() {
         if (!isOpen()) {
             throw new IllegalStateException("the read view of " + file + " has been closed");

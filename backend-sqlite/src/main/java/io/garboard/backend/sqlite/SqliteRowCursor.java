@@ -6,7 +6,7 @@ import java.sql.SQLException;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/** Merges a table's two SQL tables ({@link TableRows}) in key order. Usually one is empty, and is skipped. */
+/** Iterates over a table in key order, by merging the two SQL tables that store it: see {@link TableRows}. */
 final class SqliteRowCursor implements RowCursor {
 
     private final SqliteReadView view;

@@ -207,7 +207,7 @@ final class SqliteStorage implements StateMachineStorage {
         }
     }
 
-    /** Returns the size of the database's pages, checkpointed or not. SQLite's WAL adds up to about 128 MiB. */
+    /** Returns the size of the database's pages, checkpointed or not. The size of SQLite's WAL is not included. */
     @Override
     public StorageSize size() {
         checkOpen();
@@ -237,7 +237,7 @@ final class SqliteStorage implements StateMachineStorage {
             checkOpen();
             // VACUUM writes one copy to a temporary file, and another to SQLite's WAL.
             StorageFiles.requireSpace(config.directory(), 2 * size.inUseBytes());
-            // Checkpoint first, so that a retry adds no second copy to the WAL while a long read pins the first.
+            // Empty SQLite's WAL first: it may still hold a whole copy of the database from an earlier attempt.
             return checkpoint(cancelled) && succeeds(writer -> writer.rebuild(cancelled)) && checkpoint(cancelled);
         }
     }

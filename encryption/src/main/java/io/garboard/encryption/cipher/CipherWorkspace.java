@@ -26,7 +26,7 @@ final class CipherWorkspace {
     private static final String MAC = "HmacSHA256";
     private static final String AES_GCM = "AES/GCM/NoPadding";
 
-    /** The size of the derived-key cache. Salts differ by member and restart, so one range read meets several. */
+    /** The size of the derived-key cache. Salts differ by member and restart, so a range read may need several keys. */
     private static final int CACHED_KEYS = 16;
 
     /** The maximum size of an associated-data buffer that is kept for reuse. */
@@ -140,7 +140,7 @@ final class CipherWorkspace {
         return known;
     }
 
-    /** Authenticates the header up to the salt, followed by the etcd key. One call is cheaper than two. */
+    /** Passes the associated data, the header up to the salt and then the etcd key, in one call, which is faster. */
     private void updateAad(Cipher cipher, byte[] record, int recordOffset, Range key) {
         int length = EncryptedValue.SALT_OFFSET + key.length;
         byte[] joined = aad;
@@ -198,7 +198,6 @@ final class CipherWorkspace {
         }
     }
 
-    /** A slice of a byte array. */
     static final class Range {
         final byte[] bytes;
         final int offset;

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 /** Identifies the data key that encrypted a value. The header can be read without any key. */
 public record CiphertextHeader(Keyring.Id keyring, int epoch) {
 
-    /** Null if the value does not have the magic number, format version and minimum length of a ciphertext. */
+    /** Parses the value's header. Returns null if the magic number, version or length is not a ciphertext's. */
     public static @Nullable CiphertextHeader of(ByteString value) {
         if (value.size() < ValueCipher.OVERHEAD_BYTES
                 || value.byteAt(EncryptedValue.VERSION_OFFSET) != EncryptedValue.VERSION) {

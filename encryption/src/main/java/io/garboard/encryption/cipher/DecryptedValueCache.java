@@ -24,7 +24,7 @@ import java.util.stream.Stream;
  * data key) that decrypted any of them zeroes the whole cache before {@link Seed#wipe} returns.
  *
  * <p><b>Bounds.</b> Segments are allocated on demand up to the configured size, and the oldest values are evicted
- * first. The index takes a further sixteenth of that size on the heap. An entry larger than a segment is not cached.
+ * first. The index takes up to a sixteenth of that size on the heap. An entry larger than a segment is not cached.
  *
  * <p>Thread-safe. Lookups and inserts do not wait: during a concurrent write, a lookup misses and an insert is skipped.
  */
@@ -68,8 +68,8 @@ public final class DecryptedValueCache {
     /**
      * Copies the cached plaintext to {@code target}, and advances its position. Returns false on a miss.
      *
-     * @param hints the caller's hints to the next entry in each stripe, which this method updates. Values tend to be
-     *     read in the order in which they were cached
+     * @param hints for each stripe, the address to try first. A hit sets it to the following entry, because values tend
+     *     to be read in the order in which they were cached
      */
     boolean copy(EncryptedValue value, ByteBuffer target, long[] hints) {
         int number = stripe(value);
@@ -82,7 +82,7 @@ public final class DecryptedValueCache {
         return true;
     }
 
-    /** Returns an empty array of lookup hints, one per stripe, for a new reader. */
+    /** Returns the initial lookup hints for a new reader: one unset entry address per stripe. */
     long[] hints() {
         return new long[stripes.length];
     }
@@ -242,7 +242,7 @@ public final class DecryptedValueCache {
             return inSegment ? address + value.entryBytes() : NO_ADDRESS;
         }
 
-        /** Tries {@code hint} before the table. It must be the start of an entry, or of a segment's free space. */
+        /** Returns the entry's address, trying {@code hint} first, which must not point inside an entry. */
         private long find(EncryptedValue value, long hint) {
             return hint != NO_ADDRESS && isValid(hint) && isAt(value, hint) ? hint : find(value);
         }
@@ -391,7 +391,6 @@ public final class DecryptedValueCache {
             }
         }
 
-        /** Returns read-only views of the allocated segments, for tests. */
         List<ByteBuffer> memory() {
             long stamp = lock.readLock();
             try {

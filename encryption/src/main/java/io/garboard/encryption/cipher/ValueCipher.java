@@ -160,7 +160,7 @@ public final class ValueCipher {
         return new Decryptor(workspaces.get(), DecryptedValueCache.NONE);
     }
 
-    /** Returns the epoch's unwrapped seed, or throws with the reason why it is unavailable. */
+    /** Returns the epoch's unwrapped data key, or throws with the reason why it is unavailable. */
     private static Seed seedOf(UnwrappedKeyring keyring, Keyring.Epoch epoch) throws ValueCipherException {
         Optional<Seed> seed = keyring.seed(epoch.number());
         if (seed.isPresent()) {
@@ -188,9 +188,9 @@ public final class ValueCipher {
     }
 
     /**
-     * Decrypts a series of values, and reuses the setup between them: an epoch's seed stays loaded until another is
-     * needed, or the decryptor is closed. Cached plaintexts are used only while their epoch's seed is in memory.
-     * Confined to the creating thread, and meant to last for one response.
+     * Decrypts a series of values, and reuses the setup between them: a data key stays loaded until another is needed,
+     * or the decryptor is closed. Cached plaintexts are used only while their data key is in memory. Confined to the
+     * creating thread, and meant to last for one response.
      */
     public static final class Decryptor implements AutoCloseable {
 
@@ -291,7 +291,7 @@ public final class ValueCipher {
             return found;
         }
 
-        /** Returns the value's epoch and seed. Reuses the last result if the header prefix matches, as most do. */
+        /** Returns the value's epoch and data key. Reuses the last result if the header prefix matches, as most do. */
         @SuppressWarnings("ReferenceEquality") // a changed keyring is always a new instance
         private EpochKey keyOf(UnwrappedKeyring keyring, byte[] encrypted, int offset, int length)
                 throws ValueCipherException {
@@ -341,7 +341,7 @@ public final class ValueCipher {
             }
         }
 
-        /** Clears the seed from the thread's workspace, and reports cache statistics. Call on the creating thread. */
+        /** Clears the data key from the workspace, and reports cache statistics. Call on the creating thread. */
         @Override
         public void close() {
             workspace.dropSeed();
@@ -352,7 +352,7 @@ public final class ValueCipher {
             }
         }
 
-        /** The epoch and seed that decrypt the values whose header begins with {@link #headerPrefix}. */
+        /** The epoch and data key that decrypt the values whose header begins with {@link #headerPrefix}. */
         private static final class EpochKey {
             final UnwrappedKeyring keyring;
             final Keyring.Epoch epoch;

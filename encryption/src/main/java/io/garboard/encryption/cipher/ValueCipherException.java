@@ -11,7 +11,7 @@ import java.util.OptionalInt;
 public final class ValueCipherException extends Exception {
 
     public enum Kind {
-        /** The data key is not in memory: the key service has not responded yet, or was down too long. Retriable. */
+        /** The data key is not in memory, for example because the key service is unreachable. Retriable. */
         KEY_UNAVAILABLE,
         /** The key service does not have the key that wrapped the value's data key. */
         WRONG_KEY,

@@ -46,7 +46,6 @@ public final class EncryptionConfigFile {
     private final KeyServiceCatalog catalog;
     private final List<String> defaultPrefixes;
 
-    /** Creates a parser that accepts the providers in {@code catalog}, and their options. */
     public EncryptionConfigFile(KeyServiceCatalog catalog) {
         this(catalog, EncryptionSettings.DEFAULT.prefixes());
     }

@@ -30,11 +30,7 @@ public final class KeyServiceCatalog {
 
     private final Map<String, KeyEncryptionServiceProvider> providers;
 
-    /**
-     * Creates a catalog.
-     *
-     * @throws IllegalArgumentException if two providers have the same name
-     */
+    /** Creates a catalog. Throws {@link IllegalArgumentException} if two providers have the same name. */
     public KeyServiceCatalog(Collection<KeyEncryptionServiceProvider> providers) {
         this.providers = new TreeMap<>();
         for (KeyEncryptionServiceProvider provider : providers) {

@@ -36,7 +36,7 @@ public record KeyServices(Named current, List<Named> previous) implements AutoCl
         return new KeyServices(new Named(provider, service), List.of());
     }
 
-    /** Tries each service whose provider is {@code wrappedBy}, since a key ID does not identify the service. */
+    /** Unwraps a key by trying each service whose provider is {@code wrappedBy}: a key ID does not name the service. */
     public byte[] unwrap(String wrappedBy, WrappedKey wrapped, byte[] context) throws KeyServiceException {
         KeyServiceException failure = null;
         for (Named each : all()) {

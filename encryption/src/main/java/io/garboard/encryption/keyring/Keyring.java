@@ -207,11 +207,7 @@ public record Keyring(Id id, long generation, int activeEpoch, List<Epoch> epoch
             return new Id(random.nextLong(), random.nextLong());
         }
 
-        /**
-         * Reads an ID from {@code bytes} at {@code offset}.
-         *
-         * @throws IndexOutOfBoundsException if fewer than 16 bytes remain
-         */
+        /** Reads an ID from the 16 bytes at {@code offset}. */
         public static Id read(byte[] bytes, int offset) {
             ByteBuffer buffer = ByteBuffer.wrap(bytes);
             return new Id(buffer.getLong(offset), buffer.getLong(offset + Long.BYTES));

@@ -72,7 +72,7 @@ public final class KeyringEditor {
         return !services.previous().isEmpty();
     }
 
-    /** Wraps random bytes, and verifies the round trip. Any member that can unwrap the result has the same KEK. */
+    /** Returns random bytes wrapped by the current key service. A member that can unwrap them has the same KEK. */
     public WrappedKey probe() throws KeyServiceException {
         byte[] bytes = new byte[ALGORITHM.seedBytes()];
         random.nextBytes(bytes);

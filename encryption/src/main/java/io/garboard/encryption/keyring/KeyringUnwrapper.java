@@ -64,9 +64,11 @@ public final class KeyringUnwrapper implements UnwrappedKeyring.Source, AutoClos
         /** The value of {@code keepMillis} that keeps unwrapped keys in memory however long the service is down. */
         public static final long FOREVER = Long.MAX_VALUE;
 
-        /** Returns settings that poll the key service every minute, or every 1 to 10 seconds while it is down. */
+        /**
+         * Returns settings that poll the key service at least every minute, and every 1 to 10 seconds while it is down.
+         */
         public static Settings keepingFor(long keepMillis) {
-            // Only a poll renews the keys, so a short limit needs more frequent polls.
+            // Only a successful poll postpones wiping the keys, so poll at least twice within keepMillis.
             return new Settings(Math.max(1, Math.min(60_000, keepMillis / 2)), 1_000, 10_000, keepMillis);
         }
 
@@ -171,7 +173,7 @@ public final class KeyringUnwrapper implements UnwrappedKeyring.Source, AutoClos
         return !everUnwrapped && latest != null;
     }
 
-    /** Returns whether the key service is failing, unless it has reported WRONG_KEY for the active data key. */
+    /** Returns whether the key service is failing. False if it has reported WRONG_KEY for the active data key. */
     public boolean isOutage() {
         UnwrappedKeyring now = latest;
         return health.failure() != null

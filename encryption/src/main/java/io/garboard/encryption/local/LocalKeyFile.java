@@ -69,7 +69,7 @@ public final class LocalKeyFile {
         }
     }
 
-    /** Adds a key, which becomes the current one, and returns its id. Members notice the key within seconds. */
+    /** Adds a key, which becomes the current one, and returns its id. Running members need no restart to use it. */
     public String addVersion() throws IOException {
         List<LocalKey> keys = new ArrayList<>(read());
         try {
@@ -127,7 +127,7 @@ public final class LocalKeyFile {
         }
     }
 
-    /** Whether the file is root's with mode 0440, the strictest that a Secret volume allows a non-root reader. */
+    /** Whether root owns the file with mode 0440, the strictest mode that lets a non-root pod read a Secret volume. */
     private boolean isSharedByRoot() throws IOException {
         return path.getFileSystem().supportedFileAttributeViews().contains("unix")
                 && Files.getPosixFilePermissions(path).equals(GROUP_READ_ONLY)

@@ -45,9 +45,9 @@ public final class ClearSecrets implements AutoCloseable {
     private static final long INTERVAL_MILLIS = 5_000;
     private static final int KEYS_PER_PAGE = 5_000;
     private static final long PAGE_BYTES = HeapShare.of(64 << 20);
-    /** Pages with values are small, because one Secret can be a megabyte. */
+    /** The page size when values are read. It is small, because one Secret can be a megabyte. */
     private static final int VALUES_PER_PAGE = 4;
-    /** Bounds memory and the number of metric series. Further prefixes are reported once these are fixed. */
+    /** The most prefixes that are reported at a time, which bounds memory and the number of metric series. */
     private static final int PREFIXES_MAX = 256;
 
     private final Supplier<EncryptionState> state;
@@ -113,7 +113,7 @@ public final class ClearSecrets implements AutoCloseable {
         }
     }
 
-    /** Inspects only the success branch, where kube-apiserver places its puts. */
+    /** Notes unencrypted Secrets in the transaction's success branch, where kube-apiserver places its puts. */
     void observe(TxnRequest txn, EncryptionRules rules) {
         for (int i = 0; enabled && i < txn.getSuccessCount(); i++) {
             observe(txn.getSuccess(i).getRequestPut(), rules);

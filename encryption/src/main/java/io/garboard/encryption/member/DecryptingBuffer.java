@@ -84,7 +84,7 @@ final class DecryptingBuffer implements ResponseBuffer {
         } catch (UnusableValueException e) {
             failure = e;
         } catch (RuntimeException e) {
-            // Rethrown by finish(), because the failure is not that of the backend, which is calling this method.
+            // Keep the exception from the backend, which calls this method and is not at fault. finish() rethrows it.
             unexpectedFailure = e;
         }
     }

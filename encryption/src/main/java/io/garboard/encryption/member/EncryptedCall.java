@@ -20,10 +20,10 @@ import io.garboard.encryption.member.EncryptionRules.UnusableValueException;
  */
 abstract class EncryptedCall<Q, T> implements ResponseCallback<T> {
 
-    /** Responses with more rows than this come from a read thread, and are decrypted there. */
+    /** A range response with more rows than this is decrypted on the thread that delivers it. */
     static final int SHORT_ROWS_MAX = 32;
 
-    /** The maximum number of times that a request is restarted, and also that it waits for keys. */
+    /** Limits both a request's restarts after encryption changes, and its waits for keys to be unwrapped. */
     static final int ATTEMPTS_MAX = 12;
 
     final RequestContext context;
@@ -69,7 +69,7 @@ abstract class EncryptedCall<Q, T> implements ResponseCallback<T> {
         return false;
     }
 
-    /** Whether the response is large enough to be decrypted on the read thread that delivers it. */
+    /** Whether the response is so large that the delivering thread decrypts it, rather than the callback's executor. */
     boolean isLong(T response) {
         return false;
     }

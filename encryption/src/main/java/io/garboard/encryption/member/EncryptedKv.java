@@ -259,7 +259,9 @@ final class EncryptedKv implements KvService {
             return TxnEncryption.decrypt(request, response, now);
         }
 
-        /** Repeats a read-only transaction that may have compared ciphertext. A write would have been refused. */
+        /**
+         * Repeats a read-only transaction that may have compared ciphertext. One that writes would have been refused.
+         */
         @Override
         boolean readAgain(EncryptionRules now) {
             boolean decided = KvService.isReadOnly(request) && TxnEncryption.dependsOnValues(request, now);

@@ -55,7 +55,7 @@ final class EncryptionController {
     private long nextKekRotationNanos;
     private long nextServiceChangeNanos = System.nanoTime();
 
-    /** The state version at which rows outside all prefixes still needed an old key. It is not audited again. */
+    /** The state version at which an audit found rows outside all prefixes that need an old data key, or -1. */
     private long blockedVersion = -1;
 
     EncryptionController(
@@ -140,8 +140,8 @@ final class EncryptionController {
     }
 
     /**
-     * Whether this member's settings may take effect, which requires that no responding member differs. The first
-     * prefixes are exempt if {@link EncryptionService#encryptsAtOnce}, since nothing protects their values yet.
+     * Whether this member's settings may take effect, which requires that all responding members have the same ones. If
+     * {@link EncryptionService#encryptsAtOnce} is true, turning encryption on for the first time needs no agreement.
      */
     private boolean mayAdoptSettings(EncryptionState state) throws InterruptedException {
         List<String> dissenters = peers.dissenters(peers.ask());
@@ -219,7 +219,10 @@ final class EncryptionController {
         return 1;
     }
 
-    /** Whether no row needs the epochs up to {@code lastEpoch}. Restarts re-encryption if it can rewrite such rows. */
+    /**
+     * Returns whether the data keys up to {@code lastEpoch} may be destroyed, because no stored row needs them. If some
+     * rows do, restarts re-encryption, unless any of them is outside the prefixes that it covers.
+     */
     private boolean mayDestroy(EncryptionRules now, int lastEpoch, List<RewrittenRow> pending)
             throws KeyringChangeException, IOException, InterruptedException {
         EpochAudit.Finding finding = audit.run(now, unwrapped(), lastEpoch, pending);
@@ -343,7 +346,7 @@ final class EncryptionController {
             if (plain == null) {
                 return rules.isExempt(view) ? null : encrypted(keyring);
             }
-            // Re-encrypt even a value that is exempt by now, or it would be lost when its epoch is retired.
+            // Re-encrypt even a value that no longer has to be encrypted, or retiring its data key would lose it.
             view.read(plain, 0, plain.length);
             return encrypted(keyring);
         }

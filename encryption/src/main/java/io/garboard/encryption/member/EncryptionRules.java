@@ -49,7 +49,7 @@ final class EncryptionRules {
         void retryLater(int attempt, Runnable retry);
     }
 
-    /** Thrown if a value cannot be encrypted or decrypted. The client gets the message, which never has a value. */
+    /** Thrown if a value cannot be encrypted or decrypted. The message goes to the client, and omits the value. */
     static final class UnusableValueException extends Exception {
 
         @Serial
@@ -62,7 +62,7 @@ final class EncryptionRules {
             this.error = error;
         }
 
-        /** Returns KEYS_UNAVAILABLE, which may be transient, or VALUE_UNREADABLE, which is permanent. */
+        /** Returns KEYS_UNAVAILABLE, which may be transient, or VALUE_UNREADABLE, which is not worth a retry. */
         EtcdError error() {
             return error;
         }
@@ -110,7 +110,7 @@ final class EncryptionRules {
                         && state.getPlainUntilRevision() == other.state.getPlainUntilRevision());
     }
 
-    /** Whether no stored value is encrypted, and none is going to be. */
+    /** Whether no prefix is encrypted, being decrypted, or waiting for the first keyring. */
     boolean isOff() {
         return secret.isEmpty() && former.isEmpty() && awaited.isEmpty();
     }

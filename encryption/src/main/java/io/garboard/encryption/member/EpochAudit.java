@@ -28,7 +28,7 @@ final class EpochAudit {
         UNUSED,
         /** Some rows need the data key, and another re-encryption would rewrite them. */
         NEEDS_REENCRYPTION,
-        /** Rows outside all prefixes need the key, and re-encryption does not visit those. */
+        /** Rows outside the current and former encrypted prefixes need the data key. Re-encryption skips those. */
         OUTSIDE_PREFIXES
     }
 

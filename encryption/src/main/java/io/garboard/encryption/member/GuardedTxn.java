@@ -40,7 +40,6 @@ final class GuardedTxn {
     private final EncryptionRules.Source rules;
     private int attempts;
 
-    /** @param call the unsent transaction and its callback */
     GuardedTxn(EncryptedCall<TxnRequest, TxnResponse> call, KvService inner, EncryptionRules.Source rules) {
         this.call = call;
         this.inner = inner;
@@ -156,7 +155,10 @@ final class GuardedTxn {
         return decided;
     }
 
-    /** Replaces {@code ignore_value} with the value. For a missing key, {@code ignore_lease} yields the same error. */
+    /**
+     * Replaces {@code ignore_value} with the key's value. If the key is missing, sets {@code ignore_lease} instead, so
+     * that the put still fails with "key not found".
+     */
     private static PutRequest withValue(PutRequest put, @Nullable ByteString value) {
         PutRequest.Builder written = put.toBuilder().setIgnoreValue(false);
         return value == null

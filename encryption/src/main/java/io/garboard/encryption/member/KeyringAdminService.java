@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Changes the replicated keyring and the encrypted prefixes, for administrators on any member and for the
- * {@link EncryptionController}. Each change blocks on the key service and on the Raft proposal. Thread-safe.
+ * {@link EncryptionController}. Each change blocks until it is replicated, and may call the key service. Thread-safe.
  */
 public final class KeyringAdminService {
 
@@ -151,7 +151,7 @@ public final class KeyringAdminService {
                 .setAdmitPlain(true));
     }
 
-    /** Rewraps the seeds of all data keys with the key service's current key, and returns the new keyring. */
+    /** Rewraps all unretired data keys with the key service's current key, and returns the new keyring. */
     Keyring rewrap() throws KeyServiceException, KeyringChangeException, InterruptedException {
         EncryptionState state = core.state();
         Keyring keyring = requireKeyring(state);
@@ -204,7 +204,7 @@ public final class KeyringAdminService {
         LOG.warn("stored values still need an old data key: restarting re-encryption");
     }
 
-    /** Retires the oldest data key by removing its seed from the keyring. */
+    /** Retires the oldest data key in use, which deletes its key material from the keyring. */
     void retireOldest(EncryptionState state, Keyring keyring) throws KeyringChangeException, InterruptedException {
         int epoch = keyring.inUse().get(0).number();
         replace(state, keyring.retired(epoch, Instant.now()), false);
@@ -249,7 +249,7 @@ public final class KeyringAdminService {
         var unused = await(callback -> core.change(change.build(), callback));
     }
 
-    /** Submits a Raft proposal and waits for the resulting encryption state. */
+    /** Submits a change for replication, and waits for the resulting encryption state. */
     static EncryptionState await(Consumer<ResponseCallback<EncryptionState>> request)
             throws KeyringChangeException, InterruptedException {
         try {

@@ -109,7 +109,7 @@ public final class MemberEncryption implements EncryptionRules.Source, AutoClose
         return bytes.stream().map(KeyPrefixes::text).toList();
     }
 
-    /** Publishes the rules for a newly applied state. Called by the constructor and on the member's loops. */
+    /** Publishes the rules for a newly applied state. Called by the constructor and by the store's listener. */
     private synchronized void applied(EncryptionState state) {
         if (!state.getKeyring().equals(keyring)) {
             keyring = state.getKeyring();
@@ -206,16 +206,16 @@ public final class MemberEncryption implements EncryptionRules.Source, AutoClose
         return cache;
     }
 
-    /** Returns the number of epochs whose seeds are unwrapped in this member's memory. */
+    /** Returns the number of data keys that are unwrapped in this member's memory. */
     public int unwrappedEpochs() {
         UnwrappedKeyring now = keys.keyring();
         return now == null ? 0 : now.unwrappedEpochs().size();
     }
 
     /**
-     * Whether encryption lets the member report ready. If a keyring exists, this is false with a wrong key or no
-     * configuration, and until the first call to the key service ends. A key service outage leaves the member ready,
-     * because the service may need this cluster to start.
+     * Whether encryption lets the member report ready: there is no keyring, its active data key has been unwrapped at
+     * least once, or the key service is down. An outage counts as ready, because the key service may need this cluster
+     * to start. A wrong key or a missing configuration is not an outage.
      */
     public boolean isReady() {
         return hasOpenedKeyring() || (unwrapper != null && unwrapper.isOutage());

@@ -44,7 +44,7 @@ final class PeerEncryptionPoll {
         this.nanoClock = nanoClock;
     }
 
-    /** Polls all members, blocking for up to 30 seconds. A member that did not respond has a null response. */
+    /** Polls all members, and waits for the result. A member that did not respond has a null response. */
     List<MemberResponse> ask() throws InterruptedException {
         CompletableFuture<List<MemberResponse>> responses = new CompletableFuture<>();
         members.accept(responses::complete);
@@ -85,9 +85,9 @@ final class PeerEncryptionPoll {
     }
 
     /**
-     * Returns the responding members whose encryption settings differ from this member's, or that have none. The
-     * encrypted prefixes are cluster-wide and change only once this list is empty; otherwise every leader change could
-     * change them. So in a rolling update the old prefixes stay in effect until the last member has the new ones.
+     * Returns the responding members whose encryption settings differ from this member's, or that have none. Once set,
+     * the cluster's encrypted prefixes change only if this list is empty; otherwise every leader change could change
+     * them. So in a rolling update the old prefixes stay in effect until the last member has the new ones.
      */
     List<String> dissenters(List<MemberResponse> responses) {
         return responses.stream()
@@ -135,7 +135,7 @@ final class PeerEncryptionPoll {
                 && response.getUnwrappedEpochsList().contains(epoch);
     }
 
-    /** Returns a human-readable reason for each member that delays the activation of the newest epoch. */
+    /** Returns a human-readable line for each member that did not respond, or has not unwrapped the newest data key. */
     static List<String> obstaclesToActivation(Keyring keyring, List<MemberResponse> responses) {
         List<String> obstacles = new ArrayList<>();
         for (MemberResponse member : responses) {
@@ -148,7 +148,7 @@ final class PeerEncryptionPoll {
         return obstacles;
     }
 
-    /** Returns the oldest epoch if re-encryption has moved all stored values off it, and otherwise null. */
+    /** Returns the oldest unretired data key if re-encryption has moved all stored values off it, otherwise null. */
     static Keyring.@Nullable Epoch retirementCandidate(EncryptionState state, Keyring keyring) {
         boolean complete = state.hasReencryption()
                 && state.getReencryption().getComplete()

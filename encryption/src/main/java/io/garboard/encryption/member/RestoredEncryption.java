@@ -54,7 +54,7 @@ public final class RestoredEncryption {
         return merged.build();
     }
 
-    /** Returns the newest keyring plus the retired epochs that earlier rows may need, each as last wrapped. */
+    /** Returns the newest keyring, with the retired data keys restored from the last state that still had each. */
     private static Keyring mergeKeyrings(List<EncryptionState> states) throws IOException {
         Keyring newest = parse(states.get(states.size() - 1));
         Map<Integer, Keyring.Epoch> epochs = new TreeMap<>();

@@ -41,7 +41,7 @@ final class TokenRenewal implements AutoCloseable {
         this.nanoTime = nanoTime;
     }
 
-    /** Polls every second, because the token file may be replaced by one with a shorter TTL. */
+    /** Starts checking every second whether renewal is due, since the token may be replaced by a shorter-lived one. */
     void start() {
         var unused = timer.scheduleWithFixedDelay(this::poll, 1, 1, TimeUnit.SECONDS);
     }

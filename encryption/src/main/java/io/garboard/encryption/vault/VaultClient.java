@@ -77,7 +77,7 @@ final class VaultClient {
                 + namespace.map(name -> ", namespace " + name).orElse("");
     }
 
-    /** Returns the response whatever its status, as {@link #post} does. The caller wipes the body. */
+    /** Sends a GET, and returns the response whatever its status. The caller must wipe a body that holds secrets. */
     HttpResponse<byte[]> get(String path) throws KeyServiceException {
         return send(path, HttpRequest.newBuilder().GET());
     }

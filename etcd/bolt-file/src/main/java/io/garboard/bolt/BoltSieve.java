@@ -108,7 +108,7 @@ public final class BoltSieve implements BoltSource {
         }
     }
 
-    /** Reads up to the end of one page. */
+    /** Reads from {@code position}, at most to the end of the page that contains it. */
     @Override
     public int read(ByteBuffer target, long position) throws IOException {
         if (position >= size()) {

@@ -45,9 +45,9 @@ final class PageBuilder {
     }
 
     /**
-     * Whether an entry belongs on this page, including its overflow pages. As in bbolt, a leaf takes at least two rows,
-     * since one of just over 4 KiB would leave half of its two pages empty. A huge row is exempt: it wastes little
-     * space alone, and readers then need less memory.
+     * Whether another entry should go on this page, including its overflow pages. As in bbolt, a leaf takes a second
+     * row even if it must grow, since a single row of just over 4 KiB would leave half of its two pages empty. A huge
+     * first row is exempt: it wastes little space alone, and readers then need less memory.
      */
     boolean accepts(int keyLength, int valueBytes) {
         return count == 0

@@ -15,7 +15,6 @@ final class Walk {
 
     private static final int DEPTH_MAX = 64;
 
-    /** Receives the entries of leaf pages. */
     interface Entries {
 
         void entry(byte[] key, ByteBuffer value, boolean isBucket) throws IOException;

@@ -13,7 +13,7 @@ public final class Durations {
 
     private static final Pattern DURATION_PART = Pattern.compile("(\\d+\\.?\\d*|\\.\\d+)(ns|us|µs|μs|ms|s|m|h|d)");
 
-    /** Further fraction digits are ignored: they are insignificant, and could overflow a long. */
+    /** The most fraction digits that are parsed. Further ones are insignificant, and could overflow a long. */
     private static final int FRACTION_DIGITS_MAX = 18;
 
     private Durations() {}

@@ -117,7 +117,7 @@ public record ListenUrl(Scheme scheme, String host, int port, String path) {
         return scheme.isUnix() ? path.substring(path.lastIndexOf('/') + 1).replaceFirst(":.*", "") : host;
     }
 
-    /** Whether both URLs denote the same socket, however their hosts are spelled. May block on a DNS lookup. */
+    /** Whether both URLs have the same scheme and socket, after resolving host names. May block on DNS. */
     public boolean isSameAddress(ListenUrl other) {
         if (scheme != other.scheme || port != other.port || host.isEmpty() || other.host.isEmpty()) {
             return equals(other);
@@ -148,7 +148,7 @@ public record ListenUrl(Scheme scheme, String host, int port, String path) {
             return false;
         }
         try {
-            // With a colon in it the name can only be a literal, so this never asks a name server.
+            // getByName parses an IPv6 literal without asking a name server.
             return InetAddress.getByName(host) != null;
         } catch (UnknownHostException e) {
             return false;

@@ -6,7 +6,7 @@ import java.util.HexFormat;
 public final class Printable {
     private Printable() {}
 
-    /** Applies JSON escapes, so compact JSON keeps its meaning. Idempotent, because backslashes are not escaped. */
+    /** Replaces control characters with JSON escapes. Idempotent, because backslashes are not escaped. */
     public static String escape(String text) {
         StringBuilder out = new StringBuilder(text.length());
         for (int i = 0; i < text.length(); i++) {

@@ -20,7 +20,7 @@ import org.snakeyaml.engine.v2.nodes.SequenceNode;
 import org.snakeyaml.engine.v2.nodes.Tag;
 
 /**
- * Parses every configuration file as etcd parses its own: the first document counts, merge keys apply, and the last of
+ * Parses a YAML configuration file much as etcd does: the first document counts, merge keys apply, and the last of
  * duplicate keys wins. Errors name the line without quoting it, since it may hold a password.
  */
 public final class YamlDocument {

@@ -109,8 +109,8 @@ public final class YamlSection {
         if (value == null) {
             return fallback;
         }
-        // A scalar counts as a list only if it is one path, or comma-separated items without spaces. A single word such
-        // as "default" would become a prefix that covers no Secrets, and a name with spaces may contain a comma.
+        // Accept a scalar only if it is one path, or comma-separated items without spaces. A word such as "default"
+        // would be taken for a key prefix to encrypt, and a certificate name with spaces may itself contain a comma.
         if (value instanceof ScalarNode scalar
                 && scalar.getValue().strip().matches("/[^\\s,]*|[^\\s,]+(\\s*,\\s*[^\\s,]+)++")) {
             try {

@@ -34,7 +34,10 @@ final class CertificateGuard {
         }
     }
 
-    /** Guards a call if needed. {@code certificateName} is the common name of the connection's certificate, or empty. */
+    /**
+     * Returns the call's parameters, changed if needed so that etcd does not attribute the call to the proxy's
+     * certificate. {@code certificateName} is that certificate's common name, or empty.
+     */
     Opening apply(Opening opening, String certificateName) {
         String client = opening.client();
         boolean hasToken = opening.token() != null && !opening.token().isEmpty();

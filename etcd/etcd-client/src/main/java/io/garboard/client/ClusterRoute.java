@@ -15,7 +15,10 @@ public interface ClusterRoute {
         return false;
     }
 
-    /** Runs {@code complete} once {@code cluster} is known to have been in use at this call, else {@code retry}. */
+    /**
+     * Runs {@code complete} once it is confirmed that no other cluster had taken over from {@code cluster} when this
+     * method was called. Otherwise runs {@code retry}.
+     */
     default void confirmInUse(RequestContext context, UpstreamEndpoints cluster, Runnable complete, Runnable retry) {
         complete.run();
     }
@@ -28,7 +31,7 @@ public interface ClusterRoute {
         complete.run();
     }
 
-    /** Receives the alarms of the cluster in use. Called once a second, from one thread at a time. */
+    /** Receives the alarms of the cluster in use after each successful status poll, from one thread at a time. */
     default void observeAlarms(List<AlarmMember> alarms) {}
 
     default void close() {

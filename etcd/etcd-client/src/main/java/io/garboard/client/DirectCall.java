@@ -145,7 +145,7 @@ final class DirectCall implements UpstreamCall {
             messageBytes = length;
             if (listener.isBudgeted()) {
                 listener.begins(length);
-                // The rest is allocated once the listener lets it come.
+                // Allocate at most one flow-control window now, and the rest only when more bytes arrive.
                 length = Math.min(length, UpstreamConnection.WATCH_WINDOW_BYTES);
             }
             message = rows == null ? new byte[length] : NO_BYTES;

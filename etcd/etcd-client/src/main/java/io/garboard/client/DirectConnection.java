@@ -297,7 +297,7 @@ final class DirectConnection implements UpstreamConnection {
         }
     }
 
-    /** Gives a stream the full window. All start with a watch's, because a window cannot be taken back. */
+    /** Grows a stream's receive window to full size. Streams start small, as granted credit cannot be revoked. */
     void widen(int stream) {
         resizeWindow(stream, STREAM_WINDOW_BYTES - WATCH_WINDOW_BYTES);
     }
@@ -391,7 +391,6 @@ final class DirectConnection implements UpstreamConnection {
         disconnected.forEach(call -> call.end(disconnected(), false));
     }
 
-    /** Handles the channel's exceptions and its closure. */
     private final class CloseHandler extends ChannelInboundHandlerAdapter {
 
         @Override

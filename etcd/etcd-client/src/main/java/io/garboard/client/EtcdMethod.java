@@ -66,7 +66,7 @@ record EtcdMethod<I extends MessageLite, O extends MessageLite>(
     enum Kind {
         /** The method may change state, so a request is not sent once its caller has stopped waiting. */
         CHANGES,
-        /** The method reads the cluster's current state, so the response must come from the cluster in use. */
+        /** The response must be current, so the call is repeated if another cluster has taken over meanwhile. */
         READS,
         /** The method reads one member's local state, which may be stale. */
         LOCAL

@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Converts watch response fragments into self-contained responses, for watchers that did not ask for fragments. Events
- * of one revision stay together. Confined to the thread that polls the stream, except for {@link #created}.
+ * of one revision stay together, unless {@code passesParts} leaves joining them to the client. Confined to the thread
+ * that polls the stream, except for {@link #created}.
  *
  * <p>A create request need not contain the watch id, because etcd can assign it. etcd confirms the requests in order,
  * so each {@code created} response gives the id for the oldest unconfirmed request.
@@ -37,7 +38,7 @@ final class Fragments {
     private final BooleanSupplier passesParts;
     private long heldBytes;
 
-    /** @param passesParts whether to hold nothing back for now, and leave it to the client to join the parts */
+    /** @param passesParts whether to forward fragments at once, for the client to join, instead of buffering */
     Fragments(BooleanSupplier passesParts) {
         this.passesParts = passesParts;
     }
@@ -82,7 +83,7 @@ final class Fragments {
         }
         int end = response.getFragment() ? startOfLastRevision(events) : events.size();
         if (end < events.size()) {
-            // A slice would keep the events before it in memory.
+            // Copy the held events, because they would otherwise keep the whole response's bytes in memory.
             List<ByteString> last = end == 0
                     ? events
                     : events.subList(end, events.size()).stream()

@@ -23,7 +23,7 @@ import java.util.Queue;
  */
 final class GatheredReads {
 
-    /** The most reads in one transaction. etcd allows 128 by default; this is halved if the upstream refuses it. */
+    /** The most reads in one transaction, halved whenever etcd reports too many operations (by default, over 128). */
     private volatile int groupMax = 100;
 
     /** The most batches in flight per event loop. With two, one is assembled while the upstream reads the other. */
@@ -41,7 +41,7 @@ final class GatheredReads {
         this.kv = kv;
     }
 
-    /** Whether a read may be batched: a linearizable get of one current key, which is short and cannot be invalid. */
+    /** Whether a read may be batched: it must be a linearizable get of one key at the current revision. */
     static boolean mayGather(RangeRequest request) {
         return request.getRangeEnd().isEmpty()
                 && !request.getKey().isEmpty()

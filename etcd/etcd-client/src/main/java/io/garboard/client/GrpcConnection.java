@@ -63,7 +63,7 @@ final class GrpcConnection implements UpstreamConnection {
                     .keepAliveTimeout(config.keepalive().timeout().toNanos(), TimeUnit.NANOSECONDS);
         }
         long dialMillis = config.dialTimeout().toMillis();
-        // Use half the dial timeout, so that an unreachable address leaves time for the host's next one.
+        // Allow half the dial timeout, but at least CONNECT_MILLIS, to leave time for the host's next address.
         int connectMillis = (int) Math.min(Integer.MAX_VALUE, Math.max(CONNECT_MILLIS, dialMillis / 2));
         channel = builder.eventLoopGroup(loop)
                 .executor(this::execute)

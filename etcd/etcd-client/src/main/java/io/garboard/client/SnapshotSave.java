@@ -61,7 +61,7 @@ public final class SnapshotSave {
         }
     }
 
-    /** Returns the bytes between fsyncs: unlimited on FUSE, where a bucket uploads the whole file at each fsync. */
+    /** Returns the bytes between fsyncs: unlimited on FUSE, where each fsync may upload the whole file to a bucket. */
     private static long fsyncStep(Path file) {
         try {
             return Files.getFileStore(file).type().startsWith("fuse") ? Long.MAX_VALUE : FSYNC_BYTES;

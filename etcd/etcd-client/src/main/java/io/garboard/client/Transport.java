@@ -6,7 +6,7 @@ import io.netty.channel.IoEventLoop;
 import io.netty.channel.epoll.EpollIoHandler;
 import java.io.IOException;
 
-/** The gRPC client implementation to use. Both behave alike; ADR 0029 says why there are two. */
+/** The gRPC client implementation to use. ADR 0029 says why there are two. */
 public enum Transport {
     GRPC_JAVA,
 

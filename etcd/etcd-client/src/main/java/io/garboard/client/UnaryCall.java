@@ -47,7 +47,7 @@ final class UnaryCall<O extends MessageLite> implements UpstreamCall.Listener {
                 false);
     }
 
-    /** Makes a call on the proxy's own behalf. */
+    /** Makes a call on this process's own behalf, rather than for a client. */
     static <I extends MessageLite, O extends MessageLite> CompletableFuture<O> ask(
             BiConsumer<Opening, UpstreamCall.Listener> target, EtcdMethod<I, O> method, I request, long timeoutMillis) {
         Opening opening = new Opening(

@@ -24,12 +24,15 @@ interface UpstreamCall {
             return Integer.MAX_VALUE;
         }
 
-        /** Whether the call keeps the small window of a watch stream, and hears {@link #begins}, if the transport can do that. */
+        /**
+         * Whether the call's responses count against the {@link WatchBudget}. If so, a {@link DirectConnection} keeps
+         * the stream's flow-control window small, and calls {@link #begins} for each message.
+         */
         default boolean isBudgeted() {
             return false;
         }
 
-        /** Announces a message. At most one window of it arrives while there is no room. */
+        /** Announces an arriving message's size, if {@link #isBudgeted} and the transport supports it. */
         default void begins(int messageBytes) {}
 
         /** Whether the listener can accept more messages. If not, the transport applies backpressure. */
@@ -38,7 +41,7 @@ interface UpstreamCall {
         }
 
         /**
-         * Called once when the call ends.
+         * Called once when the call ends, unless {@link UpstreamCall#cancel} ended it.
          *
          * @param unseen whether the upstream has certainly not seen the request
          */
@@ -48,7 +51,7 @@ interface UpstreamCall {
     /** Runs the task on the call's event loop, inline if already on it. Thread-safe. */
     void execute(Runnable task);
 
-    /** Runs {@code written} once the request is no longer buffered, unless the call ends first. */
+    /** Sends a request, and runs {@code written} once it is no longer buffered, unless the call ends first. */
     void send(MessageLite request, Runnable written);
 
     /** Cancels the call without notifying the listener. Idempotent. */

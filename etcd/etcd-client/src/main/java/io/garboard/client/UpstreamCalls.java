@@ -132,7 +132,8 @@ final class UpstreamCalls {
             if (method.kind() == EtcdMethod.Kind.READS) {
                 route.confirmInUse(context, endpoints, () -> callback.succeed(response), this::retry);
             } else {
-                // No check is needed: a successful write is in both clusters, and a local read may be stale.
+                // No takeover check: the new cluster has every successful write, and a local read is allowed to be
+                // stale.
                 callback.succeed(response);
             }
         }

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param tls supplies the client certificate and the trusted CAs, which default to the system's
  * @param user the etcd user for this process's own requests, if authentication is on; null for none
  * @param dialTimeout the limit for name resolution, connecting and the handshakes at one endpoint
- * @param keepalive applies to {@link MemberClient} only
+ * @param keepalive applies only to grpc-java connections, such as those of {@link MemberClient}
  */
 public record UpstreamConfig(
         List<ListenUrl> endpoints, ClientTls tls, @Nullable User user, Duration dialTimeout, Keepalive keepalive) {

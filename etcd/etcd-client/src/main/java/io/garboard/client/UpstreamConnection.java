@@ -16,7 +16,7 @@ interface UpstreamConnection {
     /** The HTTP/2 receive window per stream, which bounds the responses that a slow reader leaves in memory. */
     int STREAM_WINDOW_BYTES = 1 << 20;
 
-    /** The window of a client's watch stream. Hundreds of full ones fit into the {@link WatchBudget}. */
+    /** The HTTP/2 receive window of a client's watch stream. Hundreds of them fit into the {@link WatchBudget}. */
     int WATCH_WINDOW_BYTES = (int) Math.min(STREAM_WINDOW_BYTES, HeapShare.usableBytes() / 2048);
 
     /** How long open calls may continue after a GOAWAY. A limit is needed because watches never end. */

@@ -111,7 +111,7 @@ public final class UpstreamEndpoints {
         lanes.forEach(lane -> lane.loop.execute(() -> lane.retire(endpoint, why)));
     }
 
-    /** Starts a call, on the caller's event loop if any. Tries the other endpoints if it never reached a server. */
+    /** Starts a call, on the caller's event loop if any. A call that never reached a server may fail over. */
     void call(Opening opening, UpstreamCall.Listener listener, Consumer<UpstreamCall> opened) {
         if (login != null && opening.own()) {
             login.call(opening, listener, opened);

@@ -22,7 +22,7 @@ record UpstreamFailure(EtcdError error, String text) {
             BY_TEXT.putIfAbsent(error.text(), error);
             BY_CODE.putIfAbsent(error.code().number(), error);
         }
-        // Choose the fallbacks, whose text a failed stream reports. After "no leader", etcd's client would not resume.
+        // Set the fallbacks for unknown error texts. After "no leader", etcd's client would not resume a watch.
         BY_CODE.put(EtcdError.STOPPED.code().number(), EtcdError.STOPPED);
         BY_CODE.put(EtcdError.TOO_MANY_REQUESTS.code().number(), EtcdError.TOO_MANY_REQUESTS);
     }

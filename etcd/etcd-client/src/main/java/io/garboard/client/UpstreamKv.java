@@ -66,7 +66,7 @@ final class UpstreamKv implements KvService {
         }
     }
 
-    /** The buffer is filled and the callback runs on an event loop: the caller's, if it is on one. */
+    /** Reads a range. The buffer is filled on an event loop: the caller's, if it is on one. */
     @Override
     public void range(
             RequestContext context,
@@ -137,7 +137,7 @@ final class UpstreamKv implements KvService {
         }
     }
 
-    /** Sends a batch of reads as one transaction. Fails with RESOURCE_EXHAUSTED if the response is too large. */
+    /** Sends a batch of reads as one transaction. A response that is too large may fail with RESOURCE_EXHAUSTED. */
     void readTogether(RequestContext context, TxnRequest reads, ResponseCallback<TxnResponse> callback) {
         calls.call(GATHERED_READS, context, reads, callback);
     }

@@ -46,11 +46,7 @@ public final class UpstreamMember implements Member, AutoCloseable {
         this.auth = new UpstreamAuth(calls);
     }
 
-    /**
-     * Waits until a member of the cluster responds, and starts monitoring the cluster.
-     *
-     * @throws IOException if no member responds within the timeout
-     */
+    /** Waits until a member of the cluster responds, and starts monitoring the cluster. Throws on timeout. */
     public void awaitResponse(long timeoutMillis) throws IOException, InterruptedException {
         monitor.start(timeoutMillis);
     }

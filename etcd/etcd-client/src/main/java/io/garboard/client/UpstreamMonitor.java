@@ -68,11 +68,7 @@ final class UpstreamMonitor implements AutoCloseable {
         this.threads = threads;
     }
 
-    /**
-     * Waits until the upstream responds, and then starts polling in the background.
-     *
-     * @throws IOException if the upstream does not respond within the timeout
-     */
+    /** Waits until the upstream responds, and then starts polling in the background. Throws on timeout. */
     void start(long timeoutMillis) throws IOException, InterruptedException {
         long began = System.nanoTime();
         while (!pollEndpoints()) {

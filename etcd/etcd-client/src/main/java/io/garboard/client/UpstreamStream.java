@@ -21,7 +21,7 @@ final class UpstreamStream implements UpstreamCall.Listener {
     /** The size of queued responses at which reading pauses. A single response may exceed it. */
     private static final int WAITING_BYTES = 256 << 10;
 
-    /** What an unsent request costs besides its encoded size. */
+    /** The estimated heap that an unsent request uses besides its encoded size. */
     private static final int REQUEST_OVERHEAD_BYTES = 512;
 
     private final UpstreamEndpoints endpoints;
@@ -30,7 +30,7 @@ final class UpstreamStream implements UpstreamCall.Listener {
     /** Requests that wait for the call to open. */
     private final List<Opening> early = new ArrayList<>();
 
-    /** Null for this process's own streams, which are few. */
+    /** This stream's share of the watch memory budget; null unless it is a client's watch stream. */
     private WatchBudget.@Nullable Account account;
 
     private int waitingBytesMax = WAITING_BYTES;
@@ -68,7 +68,7 @@ final class UpstreamStream implements UpstreamCall.Listener {
         waitingBytesMax = WATCH_WINDOW_BYTES / 4;
     }
 
-    /** Counts bytes that are held for this stream or, if negative, were released. */
+    /** Charges bytes to this stream's memory budget, if it has one. A negative amount releases them. */
     void charge(long changeBytes) {
         if (account != null && changeBytes != 0) {
             account.add(changeBytes);
@@ -209,7 +209,7 @@ final class UpstreamStream implements UpstreamCall.Listener {
         } else if (needsTurn && drained) {
             needsTurn = !budget.tryBeginTurn(arrivingBytes);
         } else if (needsTurn) {
-            // The reader may still have to send what it just polled. Only its next poll shows that it is not paused.
+            // Ask for another poll before admitting the large response: only that shows the client still reads.
             onReady.run();
         }
         drained = polled == null;

@@ -12,10 +12,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The heap that clients' watch streams share. A response that exceeds the flow-control window stays in the upstream until its stream
- * gets a turn. Each connection has one turn, and waits for other connections only while their responses arrive, never while they
- * are unread. If the total is still exceeded, streams are ended: first one that holds most of it, then those
- * that were polled longest ago.
+ * Limits the heap that clients' watch streams share. Flow control holds a response that exceeds the stream's window
+ * back in the upstream, until the stream gets a "turn" to receive it. Only one stream per client connection has a turn
+ * at a time. It may wait while other connections' responses arrive, but not for their clients to read them. If the
+ * limit is still exceeded, streams are ended: first one that holds over half of it, then those polled longest ago.
  *
  * <p>Thread-safe. Callbacks run under the lock, so they must only schedule work.
  */
@@ -49,7 +49,7 @@ final class WatchBudget {
         }
     }
 
-    /** One stream's share. */
+    /** Tracks the memory that one watch stream holds. */
     final class Account {
         private final Caller caller;
         private final Runnable retry;
@@ -109,7 +109,10 @@ final class WatchBudget {
             }
         }
 
-        /** If it returns false, {@code retry} follows. */
+        /**
+         * Returns whether the stream may receive a large response now. If not, {@code retry} runs when it should ask
+         * again, unless the account is closed.
+         */
         boolean tryBeginTurn(int responseBytes) {
             synchronized (WatchBudget.this) {
                 if (closed) {
@@ -128,7 +131,7 @@ final class WatchBudget {
             }
         }
 
-        /** The turn's response has arrived, or never will. Other connections go on. */
+        /** Frees the bytes reserved for receiving a large response, once it has arrived or the stream has ended. */
         void arrived() {
             synchronized (WatchBudget.this) {
                 if (reservedBytes > 0) {
@@ -139,7 +142,7 @@ final class WatchBudget {
             }
         }
 
-        /** The connection's other streams go on. */
+        /** Lets another stream of the same client connection receive a large response. */
         void endTurn() {
             synchronized (WatchBudget.this) {
                 if (turns.remove(caller, this)) {
@@ -148,7 +151,7 @@ final class WatchBudget {
             }
         }
 
-        /** Idempotent. */
+        /** Releases all memory that is charged to or reserved for the stream. Idempotent. */
         void close() {
             synchronized (WatchBudget.this) {
                 closed = true;

@@ -35,7 +35,7 @@ final class BackupDownload implements AutoCloseable {
 
     /** The limit on parallel downloads. Each uses about 3 MiB of heap, possibly in a running member's JVM. */
     private static final int PREFETCH_FILES = (int) Math.max(2, Math.min(8, HeapBudget.restoreBytes() / 2 / (3 << 20)));
-    /** Limits the compressed size of prefetched files, but one always fits. They unpack to several times this. */
+    /** The limit on the compressed size of all prefetched files. A larger file is prefetched alone. */
     private static final long PREFETCH_BYTES = 4 << 20;
 
     private static final int COPY_BYTES = 1 << 16;

@@ -23,7 +23,7 @@ import java.util.regex.Pattern;
  * @param after the revision that its changes follow; 0 for a full backup
  * @param label a label for operators; {@link TimelineLink}s decide which files belong together
  * @param timeline the id of its {@link Timeline}. The legacy format 2 has no timelines, and uses the label
- * @param afterIndex the index of the file that its changes follow; 0 for a full backup
+ * @param afterIndex the Raft index of the file that its changes follow; 0 for a full backup
  * @param index the applied Raft index that it captures. Format 2 uses the revision
  * @param isSpan whether this is a placeholder for several change files; see {@link Outline}
  */
@@ -166,7 +166,6 @@ public record BackupFile(
         return TIME.parse(text, Instant::from);
     }
 
-    /** Whether this is a full backup rather than a change file. */
     public boolean isFull() {
         return after == 0;
     }
@@ -180,7 +179,6 @@ public record BackupFile(
         return !isFormat2() && !timeline.startsWith(Timeline.UNMARKED);
     }
 
-    /** Returns the file's name in the backup store. */
     public String name() {
         return text(time) + "_r" + revision + (isFull() ? "_full_" : "_after-" + after + "_") + label
                 + (isFormat2() ? "" : "_tl-" + timeline + "_i" + afterIndex + "-" + index) + keys.text() + ".db.gz";

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 public final class BackupListing {
     private BackupListing() {}
 
-    /** A restorable range of revisions. {@code tested} is its newest self-test; {@code keys} encrypt its files. */
+    /** A restorable range of revisions, with its last passed self-test and the keys that its files need. */
     public record Range(
             BackupFile first,
             BackupFile last,

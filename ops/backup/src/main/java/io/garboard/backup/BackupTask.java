@@ -203,7 +203,7 @@ public final class BackupTask implements AutoCloseable {
         return millis(tests.provenTime());
     }
 
-    /** Converts to epoch milliseconds. Returns 0 for a future time, which would keep an alert from firing. */
+    /** Converts to epoch milliseconds. Returns 0 for a time over a minute ahead, which would suppress an alert. */
     private long millis(Instant time) {
         return ClockOrder.isAhead(time, clock.instant()) ? 0 : time.toEpochMilli();
     }
@@ -222,7 +222,6 @@ public final class BackupTask implements AutoCloseable {
         return loops.stream().mapToLong(BackupLoop::failures).sum();
     }
 
-    /** Returns the number of failed test restores. Thread-safe. */
     public long failedTests() {
         return tests.failures();
     }
@@ -242,8 +241,8 @@ public final class BackupTask implements AutoCloseable {
     }
 
     /**
-     * Returns the lineages in the store that this cluster neither continues nor replaces; empty if this member is not
-     * the backup writer. Thread-safe.
+     * Returns the backup histories in the store that this cluster does not descend from, such as another cluster's;
+     * empty if this member is not the backup writer. Thread-safe.
      */
     public List<OtherLineage> otherLineages() {
         return timeline().isPresent() ? timelines.rivals() : List.of();
@@ -257,7 +256,6 @@ public final class BackupTask implements AutoCloseable {
         return timeline().isPresent() ? timelines.liveRival() : "";
     }
 
-    /** Returns the size of the change files that await upload. Thread-safe. */
     public long waitingBytes() {
         return spool.waitingBytes();
     }

@@ -16,7 +16,7 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The parsed listing of a backup store, which groups the files into lineages. Immutable. */
+/** The parsed listing of a backup store, which groups the files into {@link StoredLineage}s. Immutable. */
 public record Catalog(List<BackupFile> files, List<Proof> proofs, List<TimelineLink> links) {
     public Catalog {
         files = files.stream().sorted().toList();
@@ -56,7 +56,7 @@ public record Catalog(List<BackupFile> files, List<Proof> proofs, List<TimelineL
         return catalog.build(outline.finish()).expandForks(store);
     }
 
-    /** Expands each span in which another timeline branches off, since only some of its files are ancestors. */
+    /** Lists the individual files of each {@linkplain Outline span} within which another timeline branches off. */
     private Catalog expandForks(BackupStore store) throws IOException {
         return expand(store, span -> links.stream()
                 .anyMatch(link -> link.parent().equals(span.timeline())
@@ -139,7 +139,6 @@ public record Catalog(List<BackupFile> files, List<Proof> proofs, List<TimelineL
         }
     }
 
-    /** Returns a catalog with only this cluster's backup files. */
     public Catalog of(long clusterId) {
         return only(file -> file.label().clusterId() == clusterId);
     }
@@ -201,7 +200,7 @@ public record Catalog(List<BackupFile> files, List<Proof> proofs, List<TimelineL
                         .toList());
     }
 
-    /** Returns the lineages that no other lineage continues or replaces, most recently written first. */
+    /** Returns the current backup histories, which no other continues or replaces, most recently written first. */
     public List<StoredLineage> heads() {
         Map<String, BackupFile> tips = new HashMap<>();
         files.forEach(file -> tips.put(file.timeline(), file));

@@ -36,7 +36,7 @@ public final class ChainReader {
     private final BackupStore store;
     private final Workspace work;
 
-    /** Unpacks files in the directory {@code work}. */
+    /** Creates a reader that unpacks backup files in the directory {@code work}. */
     public ChainReader(BackupStore store, Path work) {
         this(store, new Workspace(work));
     }

@@ -28,7 +28,10 @@ public final class ChainScan {
         BoltSieve.Storage create();
     }
 
-    /** Returns a plan for each full backup, newest first, with its change files up to the next one or to a gap. */
+    /**
+     * Returns a restore plan for each full backup, newest first. Each includes the change files up to the next full
+     * backup, or up to a gap.
+     */
     public static List<RestorePlan> segments(StoredLineage lineage) {
         List<BackupFile> fulls =
                 lineage.files().stream().filter(BackupFile::isFull).toList();

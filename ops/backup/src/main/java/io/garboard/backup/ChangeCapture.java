@@ -45,7 +45,7 @@ final class ChangeCapture {
                         && requestedRevision.get() <= from.file().revision())) {
             return;
         }
-        // A linearizable read first, so that the state includes everything acknowledged by now.
+        // Do a linearizable read first, so that the captured state includes every write acknowledged by now.
         var unused = member.revision();
         try (MemberState state = MemberState.after(member.service(), from.file().revision())) {
             if (state.isCompacted()) {

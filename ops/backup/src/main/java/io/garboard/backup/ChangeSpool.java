@@ -38,7 +38,7 @@ final class ChangeSpool {
     private final ArrayDeque<QueuedFile> waiting = new ArrayDeque<>();
     private @Nullable Position position;
 
-    /** The digest of the last captured unversioned tables. If empty, the next capture treats them as changed. */
+    /** The {@link SnapshotInfo#digest} of the last captured state. If empty, any later state counts as changed. */
     private ByteString digest = ByteString.EMPTY;
 
     private @Nullable SnapshotInfo newestFull;
@@ -100,12 +100,15 @@ final class ChangeSpool {
         }
     }
 
-    /** Makes the next capture write a file even if nothing has changed. */
+    /** Makes capture write a file once the Raft index has advanced, even if the data has not changed. */
     synchronized void requireFile() {
         digest = ByteString.EMPTY;
     }
 
-    /** Whether the state differs from the last capture, or from a later full backup that saw a transient change. */
+    /**
+     * Whether a change file is needed: the Raft index has advanced, and either the current state or a full backup taken
+     * since the last capture differs from that capture.
+     */
     synchronized boolean isChanged(Position from, long revision, SnapshotInfo info) {
         return info.index() > from.file().index()
                 && (revision > from.file().revision()
@@ -191,7 +194,6 @@ final class ChangeSpool {
         }
     }
 
-    /** Returns how many gaps in the backups have been detected. */
     long gaps() {
         return gaps;
     }

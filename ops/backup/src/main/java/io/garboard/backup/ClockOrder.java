@@ -72,7 +72,7 @@ final class ClockOrder {
         return Optional.ofNullable(last);
     }
 
-    /** Throws if the time is ambiguous because a restored cluster's clock was behind the backups it replaced. */
+    /** Throws if {@code time} is ambiguous because a restored cluster's clock was behind the old cluster's. */
     static void checkReplaced(Catalog catalog, StoredLineage lineage, Instant time) throws IOException {
         BackupFile last = lastBy(lineage, time).orElse(null);
         Ancestry own = catalog.continued(lineage.timeline());
@@ -118,7 +118,7 @@ final class ClockOrder {
                 choices.subList(0, Math.min(CHOICES_MAX, choices.size())));
     }
 
-    /** Whether the successor of {@code file} is dated after a later file, and so may be older than its name says. */
+    /** Whether a clock jumped after {@code file}: the next file's time is well ahead of some later file's. */
     static boolean jumpsAheadAfter(StoredLineage lineage, BackupFile file) {
         List<BackupFile> later = lineage.only(sequential(lineage).and(other -> other.index() > file.index()))
                 .files();
@@ -150,8 +150,9 @@ final class ClockOrder {
     }
 
     /**
-     * Returns how far the clock may have jumped ahead recently. A long pause between full backups may be such a jump,
-     * so it counts as only one {@code fullEvery} until it has left the retention window {@code keep}.
+     * Returns how far the clock may have jumped ahead recently, so that retention can be extended by as much. Any
+     * interval between full backups that exceeds twice {@code fullEvery} is treated as {@code fullEvery} plus a jump.
+     * Only intervals that end within the extended retention window {@code keep} count.
      */
     static Duration recentJumps(Catalog catalog, Instant now, Duration fullEvery, Duration keep) {
         List<Instant> times = Stream.concat(

@@ -74,7 +74,6 @@ public final class EncryptedStore implements BackupStore {
         this.keys = keys;
     }
 
-    /** Whether a file of the underlying store has the suffix of an encrypted file. */
     public static boolean isEncrypted(StoredFile file) {
         return file.name().endsWith(SUFFIX);
     }
@@ -183,7 +182,6 @@ public final class EncryptedStore implements BackupStore {
         return (String.join("\n", header) + "\n" + name + SUFFIX).getBytes(UTF_8);
     }
 
-    /** Wraps a stream so that closing the wrapper leaves it open. */
     private static OutputStream nonClosing(OutputStream target) {
         return new OutputStream() {
             @Override

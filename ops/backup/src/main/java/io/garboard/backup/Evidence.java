@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
  *
  * <ul>
  *   <li>A key is lost if a fresh wrap and unwrap succeed, and the original unwrap fails again.
- *   <li>A file is lost if it is not listed, or if all of its bytes arrive and fail verification.
+ *   <li>A file is lost if a non-empty store does not list it, or if all of its bytes arrive and fail verification.
  *   <li>Anything else is an {@link OutageException}.
  * </ul>
  */
@@ -78,7 +78,7 @@ public final class Evidence {
     }
 
     /**
-     * Reads a backup file, and retries once after a failure.
+     * Reads a backup file. Retries once, unless the failure is already known to be an outage or a full disk.
      *
      * @throws UnreadableBackupException if the file is missing or corrupt, or its key is lost
      */
@@ -86,7 +86,7 @@ public final class Evidence {
         return read(store, file, file.name(), reader);
     }
 
-    /** Reads the file {@code name}, such as a proof, with one retry. A loss is reported against {@code owner}. */
+    /** Reads the stored file {@code name}. If it is lost, reports the backup file {@code owner} as unreadable. */
     static <T> T read(BackupStore store, BackupFile owner, String name, Reader<T> reader) throws IOException {
         for (boolean isRepeat = false; ; isRepeat = true) {
             try (Transfer transfer = new Transfer(store, name)) {

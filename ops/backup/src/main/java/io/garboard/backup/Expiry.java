@@ -28,7 +28,7 @@ final class Expiry {
     private final TimelineKeeper keeper;
     private final Interval interval = new Interval();
 
-    /** The start of the current run of failures. They were seen close together, which rules out a clock jump. */
+    /** When uploads began to fail. Restarts after an hour without a failure, which may have been a clock jump. */
     private Instant failingSince = Instant.MIN;
 
     private final Interval sinceFailure = new Interval();

@@ -47,7 +47,6 @@ final class MemberState implements AutoCloseable {
         return first == null;
     }
 
-    /** Returns the last revision in the snapshot. */
     long revision() {
         return stream.revision();
     }
@@ -89,7 +88,7 @@ final class MemberState implements AutoCloseable {
         stream.close();
     }
 
-    /** Uses gzip's fastest level. At the default level, backups can lag until unsaved revisions are compacted. */
+    /** A gzip stream at the fastest level. At the default level, backups can fall behind the compactions. */
     private static final class FastGzip extends GZIPOutputStream {
         FastGzip(OutputStream target) throws IOException {
             super(target, BUFFER_BYTES);

@@ -1,9 +1,9 @@
 package io.garboard.backup;
 
 /**
- * A lineage of backups in the store that this cluster neither continues nor replaces.
+ * A backup history in the store that this cluster does not descend from, such as another cluster's.
  *
- * @param isAhead whether this cluster wrote the lineage, and then lost some of its writes by reverting to older data
+ * @param isAhead whether this cluster wrote those backups, and then lost some of its writes by reverting to older data
  */
 public record OtherLineage(String timeline, String description, String ownTimeline, boolean isAhead) {
 

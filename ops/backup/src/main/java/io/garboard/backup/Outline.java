@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Outline {
 
-    /** Half the lifetime of a backup data key, so that {@link KeySamples} covers every key. */
+    /** The period by which files are grouped. Half a data key's lifetime, so {@link KeySamples} covers every key. */
     private static final long PERIOD_SECONDS = Duration.ofMinutes(30).toSeconds();
 
     private final List<BackupFile> files = new ArrayList<>();

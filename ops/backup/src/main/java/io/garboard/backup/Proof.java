@@ -39,7 +39,6 @@ public record Proof(Instant time, long revision, Instant fullTime, LineageLabel 
                         Long.parseLong(Objects.requireNonNullElse(matcher.group(6), matcher.group(2)))));
     }
 
-    /** Returns the proof's file name in the backup store. */
     public String name() {
         return BackupFile.text(time) + "_r" + revision + "_proven-from-" + BackupFile.text(fullTime) + "_" + label
                 + (timeline.equals(label.toString()) ? "" : "_tl-" + timeline + "_i" + index);

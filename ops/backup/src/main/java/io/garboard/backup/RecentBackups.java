@@ -13,7 +13,7 @@ import java.util.function.BiPredicate;
 /** Finds a cluster's newest full backup and its change files, if possible without listing the older backups. */
 final class RecentBackups {
 
-    /** How much earlier than a full backup its change files can be dated. The backup is dated after a long scan. */
+    /** How much earlier than a full backup its change files can be dated, since it is dated after a long scan. */
     static final Duration MARGIN = Duration.ofHours(1);
 
     private RecentBackups() {}

@@ -119,7 +119,7 @@ public record RestorePlan(
                 .orElse(this);
     }
 
-    /** Returns a warning if the target time is after the last backup file, so that earlier writes may be missing. */
+    /** Returns a warning if the backups end before the target time, since the writes in between may be missing. */
     public Optional<String> shortfall() {
         if (target instanceof RestoreTarget.AtTime at
                 && end().equals(lineage.last())

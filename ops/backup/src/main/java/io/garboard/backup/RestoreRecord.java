@@ -30,7 +30,7 @@ public record RestoreRecord(long revision, String id) {
                 .toList();
     }
 
-    /** Whether the restored cluster or a successor has a full backup. Older clusters never reach its revision. */
+    /** Whether the restored cluster or a successor has a full backup, that is, one at or above this revision. */
     public boolean isBackedUp(Catalog catalog) {
         return catalog.files().stream().anyMatch(file -> file.isFull() && file.revision() >= revision);
     }

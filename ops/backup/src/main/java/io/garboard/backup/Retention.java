@@ -125,7 +125,7 @@ public record Retention(Duration all, Duration daily, Duration weekly, Duration 
                 .orElse(List.of());
     }
 
-    /** Returns each period's first full backup per lineage, so an obsolete lineage cannot displace the live one. */
+    /** Returns each period's first full backup in each lineage, so that old lineages displace no current backups. */
     private static List<BackupFile> firstFullBackups(
             List<StoredLineage> lineages, Instant now, Duration keep, Function<LocalDate, Long> period) {
         return lineages.stream()

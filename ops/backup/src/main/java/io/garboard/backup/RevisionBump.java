@@ -24,7 +24,7 @@ public record RevisionBump(long restored, long highest) {
                         .reduce(restored, Math::max));
     }
 
-    /** Considers the backups and also earlier restores, whose clusters may have served without saving a backup. */
+    /** Computes the bump from the backups and from earlier restores, whose clusters may have saved no backup. */
     public static RevisionBump of(Catalog catalog, List<RestoreRecord> records, long restored) {
         long highest = of(catalog, restored).highest;
         return new RevisionBump(
@@ -39,7 +39,7 @@ public record RevisionBump(long restored, long highest) {
         return (highest / MARGIN + 2) * MARGIN - restored;
     }
 
-    /** Returns a warning if a nonzero bump does not raise the revision above all that clients may have seen. */
+    /** Returns a warning if a nonzero bump does not raise the revision above the highest one in the backup store. */
     public Optional<String> warning(long revisions) {
         if (revisions == 0 || restored + revisions > highest) {
             return Optional.empty();

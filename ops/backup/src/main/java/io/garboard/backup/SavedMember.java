@@ -42,13 +42,13 @@ public record SavedMember(BackupService service, long clusterId, Path newLineage
 
     /** Reads the list of backup timelines from this member's applied state. Needs no quorum. */
     BackupLineage lineage() throws IOException, InterruptedException {
-        // Request the changes after the highest possible revision, so that only the unversioned tables are read.
+        // Request the changes after the highest possible revision, so that no keys are read.
         try (MemberState state = MemberState.after(service, Long.MAX_VALUE - 1)) {
             return state.info().lineage();
         }
     }
 
-    /** Returns this cluster's timelines since its bootstrap or restore that have captured a file, oldest first. */
+    /** Returns the backup timelines that have captured a file since this cluster was created, oldest first. */
     List<BackupTimeline> ownTimelines() throws IOException, InterruptedException {
         return lineage().getTimelinesList().stream()
                 .filter(timeline -> !timeline.getRestored() && timeline.getIndex() > 0)
@@ -56,8 +56,8 @@ public record SavedMember(BackupService service, long clusterId, Path newLineage
     }
 
     /**
-     * Returns the most recently written lineage that contains this member's last backup, and is therefore not an
-     * abandoned branch. Needs no quorum.
+     * Returns the most recently written current backup history that includes this member's last recorded backup; empty
+     * if there is none. Needs no quorum.
      */
     public Optional<StoredLineage> continuationIn(BackupStore store) throws IOException, InterruptedException {
         List<BackupTimeline> own = ownTimelines();
@@ -73,7 +73,7 @@ public record SavedMember(BackupService service, long clusterId, Path newLineage
 
     /**
      * Returns when the member's data was created or restored, so any older backup is of other data. Truncated to
-     * seconds, like the times in file names.
+     * seconds, like the times in file names; {@link Instant#MIN} if unknown.
      */
     Instant created() throws IOException {
         return Files.notExists(newLineageMarker)

@@ -90,7 +90,7 @@ final class StoreProbe {
         }
     }
 
-    /** Opens the files that are new since the last probe, and returns the keys to check. */
+    /** Opens the newest backup files, and returns their wrapped data keys and that of the full backup. */
     private Set<FileKey> open(SavedChain saved, List<BackupFile> chain) {
         long from = newest == null ? 0 : newest.index();
         List<BackupFile> files =

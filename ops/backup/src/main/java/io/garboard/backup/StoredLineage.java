@@ -98,8 +98,8 @@ public record StoredLineage(String timeline, List<BackupFile> files, List<Proof>
     }
 
     /**
-     * Builds the chain from a full backup towards a revision. Only missing revisions or a different keyring end it
-     * early, because every file holds the unversioned tables (such as leases and users) in full.
+     * Returns a full backup and the change files that lead from it to a revision. Only missing revisions or a different
+     * keyring end the chain early, because every file holds all other state, such as leases and users, in full.
      */
     private List<BackupFile> chain(BackupFile full, long revision) {
         List<BackupFile> chain = new ArrayList<>(List.of(full));

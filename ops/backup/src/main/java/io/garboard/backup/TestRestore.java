@@ -84,7 +84,7 @@ public final class TestRestore {
     private Duration outagePause = Duration.ZERO;
 
     private @Nullable Expected expected;
-    /** Whether the last test failed, in which case a new full backup has been requested. */
+    /** Whether the last self-test failed. If so, the next one does not wait for the test interval. */
     private boolean lastTestFailed;
 
     private volatile long failures;

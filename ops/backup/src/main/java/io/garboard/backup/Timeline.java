@@ -53,7 +53,7 @@ final class Timeline {
     }
 
     /**
-     * Returns the backup file name for a captured state.
+     * Returns the name and metadata of the backup file for a captured state.
      *
      * @param now a time after the capture. It is rounded up, so that a restore to a time includes no later write
      * @param parent the preceding file; null for a full backup
@@ -78,7 +78,7 @@ final class Timeline {
         return !ended;
     }
 
-    /** Ends an {@link #UNMARKED} timeline if the store shows a successor, which is its only sign of a new writer. */
+    /** Ends an {@link #UNMARKED} timeline if the store has a link from a later one, which means a new writer. */
     void endIfSuperseded(Catalog catalog) {
         if (id.startsWith(UNMARKED)
                 && catalog.links().stream().anyMatch(link -> link.parent().equals(id))) {
@@ -86,7 +86,7 @@ final class Timeline {
         }
     }
 
-    /** Records a file in the replicated state, and returns whether it may be uploaded. */
+    /** Records a file in the replicated state, unless {@link #UNMARKED}. Returns whether it may be uploaded. */
     boolean mark(BackupFile file, ByteString sha256) throws IOException, InterruptedException {
         return id.startsWith(UNMARKED)
                 || isLatestIn(member.mark(BackupMark.newBuilder()

@@ -16,7 +16,7 @@ import java.util.stream.Collectors;
 
 /** Finds the timelines that a new timeline descends from, and writes their {@link TimelineLink}s. Thread-safe. */
 final class TimelineAncestors {
-    /** How long the previous writer may keep uploading. Nothing fences a {@link Timeline#UNMARKED} timeline. */
+    /** How long the previous backup writer may keep uploading if its timeline is {@link Timeline#UNMARKED}. */
     private static final Duration HANDOVER = Duration.ofMinutes(5);
 
     private final SavedMember member;
@@ -26,7 +26,7 @@ final class TimelineAncestors {
     /** The ancestors that the replicated state records, newest first. */
     private final List<BackupTimeline> recorded;
 
-    /** Timelines seen above the member's revision. They belong to another cluster, even if the member catches up. */
+    /** The ids of timelines whose backups were ever ahead of this member's revision, and so are another cluster's. */
     private final Set<String> foreign = ConcurrentHashMap.newKeySet();
 
     private TimelineAncestors(SavedMember member, String id, Instant started, List<BackupTimeline> recorded) {
@@ -36,7 +36,7 @@ final class TimelineAncestors {
         this.recorded = recorded;
     }
 
-    /** Starts a timeline in the replicated state, which ends the one before. */
+    /** Starts a new backup timeline. If all members support it, replicates that, which ends the previous one. */
     static TimelineAncestors start(SavedMember member, long randomId, Instant now)
             throws IOException, InterruptedException {
         boolean marked = member.service().canMark();

@@ -23,12 +23,12 @@ import org.slf4j.LoggerFactory;
 final class TimelineKeeper {
     private static final Logger LOG = LoggerFactory.getLogger(TimelineKeeper.class);
 
-    /** Audits are much rarer than uploads, because listing the store can take dozens of requests. */
+    /** The store is audited at least once per this many change intervals. An audit can take dozens of requests. */
     private static final int CHANGE_INTERVALS_PER_AUDIT = 30;
 
     private static final Duration AUDIT_EVERY_MAX = Duration.ofMinutes(5);
 
-    /** How long to wait for a new or restored cluster to agree on a command format with {@code BackupMark}. */
+    /** How long after startup backups wait for the members to agree that they all support {@code BackupMark}. */
     private static final Duration MARKS_WAIT = Duration.ofSeconds(10);
 
     private final SavedMember member;
@@ -100,7 +100,10 @@ final class TimelineKeeper {
         return !member.service().canMark() && !sinceStartup.isOver(MARKS_WAIT, clock.instant());
     }
 
-    /** Starts or ends the timeline as leadership changes. Has its own loop, as a full backup can outlast leaders. */
+    /**
+     * Starts or ends this member's timeline when the backup writer changes, and audits the store when due. Runs in its
+     * own loop, because the leader can change during a long full backup.
+     */
     synchronized void followLeadership() throws IOException, InterruptedException {
         if (isWriter() && !awaitsMarks()) {
             var unused = step();
@@ -176,7 +179,7 @@ final class TimelineKeeper {
         }
     }
 
-    /** Audits the whole store, which also finds lost links and other lineages from before the newest full backup. */
+    /** Checks the uploads against a listing of the whole store, not only of recent files, and returns that listing. */
     synchronized Catalog auditAll() throws IOException, InterruptedException {
         Timeline timeline = spool.timeline();
         return timeline == null ? Catalog.outline(store) : audit(timeline, true);
@@ -227,7 +230,7 @@ final class TimelineKeeper {
     private void noticeRivals(Timeline timeline, Catalog catalog) {
         List<StoredLineage> heads = catalog.heads();
         if (heads.stream().noneMatch(head -> head.timeline().equals(timeline.id()))) {
-            // A copy claims to have replaced this cluster. Write a file even if idle, to show that this one is alive.
+            // Another cluster may claim to have replaced this one. Write a file even if idle, to show that it is alive.
             spool.requireFile();
         }
         List<String> rivals = rivals(timeline.id(), catalog);

@@ -32,7 +32,7 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Serves the requests of the web console and the CLI, which {@code console.proto} describes. With authentication on,
- * they require an administrator. Thread-safe and non-blocking: slow work is queued for the service's own threads.
+ * all but outage reports require an administrator. Thread-safe and non-blocking: slow work runs on its own threads.
  */
 public final class ConsoleService implements AutoCloseable {
 
@@ -45,12 +45,12 @@ public final class ConsoleService implements AutoCloseable {
     private final ObjectHistory objects;
     /** Confined to {@link #thread}. */
     private final RecentChanges changes;
-    /** Guarded by this. */
+    /** The running or last read of the cluster overview. Guarded by this. */
     private CompletableFuture<OverviewResponse> pendingOverview =
             CompletableFuture.completedFuture(OverviewResponse.getDefaultInstance());
 
     /**
-     * Creates the service, which only samples the database size until it gets a request.
+     * Creates the service. Until it gets a request, its only work is to sample the database size.
      *
      * @param member the member below its encryption layer, so that the console never decrypts a value
      */

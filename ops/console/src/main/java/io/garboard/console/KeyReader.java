@@ -33,7 +33,6 @@ public final class KeyReader {
                 .setSerializable(true);
     }
 
-    /** Reads a range. A failure is thrown as an IOException with the member's error text. */
     public RangeResponse read(RangeRequest request) throws IOException, InterruptedException {
         BlockingCallback<RangeResponse> callback = new BlockingCallback<>();
         kv.range(RequestContext.INTERNAL, request, callback);

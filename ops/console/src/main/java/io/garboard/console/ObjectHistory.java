@@ -17,8 +17,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads an object's versions, from the current one back to the last compaction. The values of Secrets are never
- * returned, whatever the caller's permissions, and values under a Secret's key are not even decoded. Calls block.
+ * Reads up to 100 of an object's latest versions, back to its creation or the last compaction. The values of Secrets
+ * are never returned, whatever the caller's permissions, and are not even decoded under a Secret's key. Calls block.
  */
 final class ObjectHistory {
 

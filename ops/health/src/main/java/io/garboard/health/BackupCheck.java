@@ -74,7 +74,7 @@ public final class BackupCheck implements Check {
         }
     }
 
-    /** Whether the time is over {@code max} in the past, or in the future, where a wrong clock hides the age. */
+    /** Whether the time differs from now by more than {@code max}. A future time counts, since its age is unknown. */
     private boolean isOlder(long millis, Duration max) {
         return Math.abs(clock.millis() - millis) > max.toMillis();
     }

@@ -15,7 +15,7 @@ import java.util.stream.Collectors;
 /** Compares the members' clocks, versions and settings. Members of earlier releases report only their version. */
 public record DriftCheck(Supplier<Map<String, MemberReport>> reportsByName) implements Check {
 
-    /** The tolerated clock difference. It allows for a member's report being up to three seconds old. */
+    /** The tolerated clock difference. It allows for a member's report being a few seconds old. */
     private static final long SKEW_MILLIS_MAX = 10_000;
 
     @Override

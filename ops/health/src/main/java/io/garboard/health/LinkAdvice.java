@@ -2,7 +2,6 @@ package io.garboard.health;
 
 import io.garboard.core.cluster.LinkError;
 
-/** Maps the error of a peer connection to advice for the operator. */
 public final class LinkAdvice {
 
     private LinkAdvice() {}

@@ -11,7 +11,6 @@ import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Derives problems from this member's metrics. */
 public final class MetricCheck implements Check {
     private static final double NEARLY_FULL = 0.8;
     private static final Duration CERTIFICATE_MIN = Duration.ofDays(14);

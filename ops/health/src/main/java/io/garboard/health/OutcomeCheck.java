@@ -15,7 +15,7 @@ import java.util.function.LongSupplier;
 /** Detects failing writes and failing linearizable reads, whatever the cause. */
 public final class OutcomeCheck implements Check {
 
-    /** How long a failure counts. Exceeds the request timeout, so one client's repeated timeouts leave no gap. */
+    /** How long a failure is remembered. Exceeds the request timeout, so repeated timeouts look like one outage. */
     private static final Duration WINDOW = Duration.ofSeconds(10);
 
     private static final long PROBE_NANOS = Duration.ofSeconds(4).toNanos();

@@ -19,7 +19,7 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 
-/** Asks the other members for their reports in the background, and finds those that are down, cut off or far ahead. */
+/** Polls the other members in the background, and reports members that are down, broken links and local lag. */
 public final class PeerCheck implements Check {
     private static final long POLL_NANOS = TimeUnit.SECONDS.toNanos(2);
     private static final int ENTRIES_BEHIND_MAX = 10_000;
@@ -44,7 +44,6 @@ public final class PeerCheck implements Check {
         return last.reports.values();
     }
 
-    /** Returns the reports from the last poll, keyed by member name. */
     public Map<String, MemberReport> reportsByName() {
         Poll poll = last;
         Map<String, MemberReport> named = new HashMap<>();

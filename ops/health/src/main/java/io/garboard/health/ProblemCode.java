@@ -236,7 +236,7 @@ public enum ProblemCode {
 
     private final Severity severity;
 
-    /** How long the condition must last to be reported, so that an election or a normal start is not. */
+    /** How long the problem must last before it is reported, so that an election or a normal start raises none. */
     final long graceNanos;
 
     private final String runbook;
@@ -266,7 +266,7 @@ public enum ProblemCode {
         return runbook;
     }
 
-    /** Whether the problem can prevent logins. Such problems are public, on {@code /readyz} and {@code /metrics}. */
+    /** Whether the problem can prevent logins. The console shows such problems without authentication. */
     public boolean isOutage() {
         return switch (this) {
             case NO_QUORUM, DISK_HUNG, APPLY_STALLED, MEMBER_WAITING, WRITES_FAIL, READS_FAIL -> true;

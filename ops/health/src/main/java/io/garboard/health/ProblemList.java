@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
 public final class ProblemList {
     private static final Logger LOG = LoggerFactory.getLogger(ProblemList.class);
 
-    // Bounds the list, which is sent to the other members.
+    // The most problems listed per code. The list must stay small, because it is sent to the other members.
     private static final int PER_CODE_MAX = 10;
 
     private record Key(ProblemCode code, String subject) {}

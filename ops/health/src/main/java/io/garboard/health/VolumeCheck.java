@@ -7,7 +7,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 
-/** Reports a data volume that is nearly full. */
 public final class VolumeCheck implements Check {
     /** A volume with this much free space is never reported, even if that is under a tenth of its size. */
     private static final long AMPLE_BYTES = 10L << 30;

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Parses JSON into maps, lists and scalars. Stops after {@link YamlText#MAX_VALUES} values, the display limit. */
 final class JsonFields {
-    // Enough for real objects. The depth is limited because each level adds indentation to the YAML output.
+    // The nesting limit, which is enough for most objects. Each level adds indentation to the YAML output.
     private static final int MAX_DEPTH = 100;
 
     private static final JsonFactory JSON = JsonFactory.builder()
@@ -23,7 +23,7 @@ final class JsonFields {
                     StreamReadConstraints.builder().maxNestingDepth(MAX_DEPTH).build())
             .build();
 
-    /** Has Jackson's default depth limit, since a CRD's schema may be nested deeper than {@link #MAX_DEPTH}. */
+    /** A parser factory with Jackson's default depth limit, since a CRD's schema may exceed {@link #MAX_DEPTH}. */
     private static final JsonFactory DEEP_JSON = new JsonFactory();
 
     private static final Set<String> HEAD = Set.of("apiVersion", "kind", "metadata");

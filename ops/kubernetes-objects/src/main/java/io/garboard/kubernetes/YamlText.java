@@ -18,7 +18,7 @@ import org.snakeyaml.engine.v2.representer.StandardRepresenter;
 final class YamlText implements StreamDataWriter {
     private static final int MAX_CHARS = 256 << 10;
 
-    /** The most values worth decoding. Each takes at least two characters, so any more would be truncated. */
+    /** The most values worth decoding. Each takes at least two characters of YAML, so more would be cut off. */
     static final int MAX_VALUES = MAX_CHARS / 2;
 
     private static final DumpSettings SETTINGS = DumpSettings.builder()

@@ -35,7 +35,6 @@ public record Cluster(String name, Member member, RequestContext context) {
     /** A placeholder key, for requests of which only the header, count or error matters. */
     private static final ByteString ANY = ByteString.copyFromUtf8("\0");
 
-    /** A unary method of one of {@link #member}'s services. */
     interface Method<Q, T> {
         void call(RequestContext context, Q request, ResponseCallback<T> callback);
     }

@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Verifies that two clusters have the same data. Hashing everything is slow, and etcd blocks writes meanwhile. So
- * HashKV is compared once, before the source is fenced, and each later revision is compared by its events. Confined to
- * one thread.
+ * HashKV is compared once, before the source is made to reject writes, and each later revision is compared by its
+ * events. Confined to one thread.
  */
 final class Comparison implements AutoCloseable {
 
@@ -48,7 +48,7 @@ final class Comparison implements AutoCloseable {
                 && found != null
                 && expected.getCompactRevision() != found.getCompactRevision()
                 && Math.max(expected.getCompactRevision(), found.getCompactRevision()) == revision) {
-            // One side may have returned the hash cached by its compaction, which a large Garboard does not keep.
+            // One side may have returned the hash cached by its compaction, which Garboard may skip for large data.
             expected = currentHash(source, revision);
             found = currentHash(target, revision);
         }

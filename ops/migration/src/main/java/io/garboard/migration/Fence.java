@@ -48,12 +48,12 @@ final class Fence {
         raisedNanos = scheduler.nanoTime();
     }
 
-    /** Waits until every proxy's read lease has expired, so that none serves reads from the fenced cluster. */
+    /** Waits until no proxy may still serve reads from the fenced cluster without checking for the fence again. */
     void awaitReadLeaseExpiry() throws InterruptedException {
         scheduler.sleep(raisedNanos + TimeUnit.MILLISECONDS.toNanos(Takeover.PAUSE_MILLIS) - scheduler.nanoTime());
     }
 
-    /** Whether the cluster has a fence, of this switch attempt or of another one that may still succeed. */
+    /** Whether the cluster has a write-blocking fence alarm, raised by this or any other switchover attempt. */
     boolean isUp() throws IOException {
         // Any fence alarm counts, since an attempt that was killed after NOSPACE and before CORRUPT blocks writes too.
         return alarm(AlarmAction.GET, 0, AlarmType.NONE).stream().anyMatch(Takeover::isFence);
@@ -68,7 +68,6 @@ final class Fence {
         }
     }
 
-    /** Removes the fence that this switch attempt has raised. */
     void lower() throws IOException {
         lower(id);
     }

@@ -23,8 +23,8 @@ public final class Migration implements AutoCloseable {
 
     private static final long POLL_MILLIS = 1_000;
     /**
-     * The source is fenced only when the target lags by fewer revisions than this, since clients wait for those. The
-     * limit doubles up to a maximum if the target does not get that close.
+     * The switchover blocks the source's writes only once the target lags by fewer revisions than this, since clients
+     * wait while it catches up. The limit doubles up to a maximum if the target does not get that close.
      */
     private static final long SWITCH_LAG = 100;
 
@@ -108,7 +108,7 @@ public final class Migration implements AutoCloseable {
         return new Promotion(source, target).isDone();
     }
 
-    /** Throws if users or roles have changed since the snapshot, which is the only way to copy them. */
+    /** Throws if users or roles have changed since the snapshot. Replication cannot copy such changes. */
     private void requireSameUsers() throws IOException {
         long ofSource = authRevision(source);
         long ofTarget = authRevision(target);
@@ -182,7 +182,7 @@ public final class Migration implements AutoCloseable {
     }
 
     private void write(Change change) throws IOException, InterruptedException {
-        // Replicating a change of the copy mark could make the target look like a cluster in use.
+        // This key marks the target as an unused copy, so changing it could make the target look like it is in use.
         if (change.events().stream().anyMatch(event -> event.getKv().getKey().equals(CopyMark.KEY))) {
             throw new IOException(CopyMark.KEY.toStringUtf8() + " was changed in " + source.name()
                     + ", which cancels the migration: restart it from a new snapshot");
@@ -234,9 +234,9 @@ public final class Migration implements AutoCloseable {
     }
 
     /**
-     * Switches over to the target: catches up, compares both clusters, fences the source, replicates and compares the
-     * last writes, and promotes the target. Proxies that have it as their successor then move to it. If the clusters
-     * differ, the fence is lifted. Returns the revision that both clusters are at.
+     * Switches over to the target: catches up, compares both clusters, blocks the source's writes, replicates and
+     * compares the last writes, and promotes the target. Proxies configured with it as the successor then move to it.
+     * After a failure, tries to unblock the source unless the target has taken over. Returns the last common revision.
      */
     public long switchOver() throws IOException, InterruptedException {
         // The source is already fenced if an earlier switch attempt was killed.
@@ -363,7 +363,7 @@ public final class Migration implements AutoCloseable {
                 + " cannot be reached to change that: run the same command with --give-up when they can");
     }
 
-    /** Writes the copy mark to the source, so that a cluster restored from a later snapshot is a migration target. */
+    /** Writes the {@link CopyMark} key, so that a cluster restored from a later snapshot is a migration target. */
     public static void mark(Cluster source) throws IOException {
         source.putOwnId(CopyMark.KEY);
     }

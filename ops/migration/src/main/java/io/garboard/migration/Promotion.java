@@ -19,9 +19,12 @@ final class Promotion {
     private final Cluster source;
     private final Cluster target;
     private final ByteString sourceId;
-    /** The copy mark's value after a cancelled migration. The target stays marked, so that it is never used. */
+    /** The value of the {@link CopyMark} key after a cancellation. The key stays, so the target is never used. */
     private final ByteString givenUp;
-    /** The copy mark's mod revision, which tells this target from a later one at its address; 0 if not a copy. */
+    /**
+     * The {@link CopyMark} key's mod revision, or 0 if the target is not an unused copy of the source. It tells this
+     * target from a later one at the same address.
+     */
     private final long markRevision;
 
     /** @throws IOException if source and target have the same cluster id */
@@ -38,7 +41,7 @@ final class Promotion {
         this.markRevision = mark != null && mark.getValue().equals(sourceId) ? mark.getModRevision() : 0;
     }
 
-    /** Whether the target was an unused copy of the source, and not ruled out, when this object was created. */
+    /** Whether the target was an unused copy of the source that could still take over, as of construction. */
     boolean isPossible() {
         return markRevision > 0;
     }
@@ -76,7 +79,7 @@ final class Promotion {
                 + ", and has not taken over from it");
     }
 
-    /** Applies the operations to the target if its copy mark is unchanged. Returns whether they were applied. */
+    /** Applies the operations to the target if its {@link CopyMark} key is unchanged. Returns whether it did. */
     private boolean applyIfStillCopy(RequestOp... changes) throws IOException {
         if (!isPossible()) {
             return false;

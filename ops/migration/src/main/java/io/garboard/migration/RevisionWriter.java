@@ -30,8 +30,8 @@ import org.jspecify.annotations.Nullable;
  * Applies the source's changes to the target exactly once and in order, so that they get the same revisions. Writes are
  * pipelined. Confined to one thread.
  *
- * <p>Each change is a transaction with two guards: its {@link Predecessors} are applied, and it is not. A reordered or
- * duplicate transaction thus has no effect, and missing changes are resent once the target's revision is known.
+ * <p>Each change is a transaction that succeeds only if all earlier changes are applied and this one is not yet. A
+ * reordered or duplicate one thus has no effect, and missing changes are resent once the target's revision is known.
  */
 final class RevisionWriter {
 
@@ -228,7 +228,7 @@ final class RevisionWriter {
                 .build());
     }
 
-    /** Guards against a duplicate by the first key's mod revision, since a deleted key may have been recreated. */
+    /** Returns compares that fail if the change is already applied, even if a key that it deleted was recreated. */
     private static List<Compare> notAppliedCompares(Change change) {
         Event first = change.events().get(0);
         ByteString key = first.getKv().getKey();
@@ -269,7 +269,10 @@ final class RevisionWriter {
             }
         }
 
-        /** Whether compares can no longer prove that the predecessors are applied, so that the writer must flush. */
+        /**
+         * Whether the writer must wait for all changes in flight before it sends the next. The next transaction could
+         * not check that they are applied: the key last put has been deleted, or there are too many deletions.
+         */
         boolean isExhausted() {
             return putIsGone || deletions.size() > DELETIONS_MAX;
         }

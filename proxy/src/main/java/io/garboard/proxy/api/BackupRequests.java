@@ -18,7 +18,6 @@ public final class BackupRequests {
     /** The full gRPC method name. */
     public static final String NOW = "garboard.backup.v1.Backup/Now";
 
-    /** Makes a full backup. */
     @FunctionalInterface
     public interface Operation {
 

@@ -6,7 +6,7 @@ import java.util.concurrent.TimeUnit;
 /**
  * Pauses a watch stream briefly after an event went to many of its watchers, so that further events are merged in the
  * stream's queue. A client spends far more CPU per response than per event, and its HTTP/2 window is too large to
- * provide backpressure. An isolated event is never delayed, nor is a stream with one watcher.
+ * provide backpressure. An isolated event is not delayed.
  */
 final class FanOutPace {
 

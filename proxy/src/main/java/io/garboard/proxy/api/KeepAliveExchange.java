@@ -24,8 +24,8 @@ final class KeepAliveExchange extends StreamExchange<LeaseKeepAliveRequest, Leas
     }
 
     /**
-     * Fails over only for lack of a leader. A stalled member still forwards renewals, and may be the only endpoint that
-     * keeps the lease alive.
+     * Returns true only if the member has long had no leader. A member with a stalled disk still forwards renewals, and
+     * may be the only endpoint that keeps the lease alive.
      */
     @Override
     protected boolean needsAnotherMember() {

@@ -56,7 +56,7 @@ final class KvRequests implements KvService {
         }
     }
 
-    /** Serves a Range whose response may be large, writing its rows into the transport's buffer if there is one. */
+    /** Serves a Range whose response may be large, writing its rows into the transport's buffer where possible. */
     void rangeBuffered(RequestContext context, RangeRequest request, Reply<RangeResponse> reply) {
         if (refuse(checkRange(request), reply)) {
             return;
@@ -103,7 +103,7 @@ final class KvRequests implements KvService {
         kv.compact(context, request, callback);
     }
 
-    /** As in etcd, a nested transaction counts as a write. */
+    /** Returns whether the transaction branch writes. As in etcd, a nested transaction counts as a write. */
     private static boolean writes(List<RequestOp> branch) {
         for (RequestOp op : branch) {
             if (!op.hasRequestRange()) {

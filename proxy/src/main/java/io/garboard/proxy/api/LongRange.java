@@ -12,7 +12,10 @@ import io.garboard.proxy.call.RowBuffer;
 import io.garboard.proxy.call.UnaryHandler.Reply;
 import java.util.List;
 
-/** Serves a Range of any size in bounded memory. Rows that its buffer drops are read again at the same revision. */
+/**
+ * Serves a large Range in bounded memory: rows that do not fit into the buffer are read again later, at the same
+ * revision. A request that cannot be split into pages is served in one piece.
+ */
 record LongRange(
         KvService kv, RequestContext context, RangeRequest request, RowBuffer buffer, Reply<RangeResponse> reply) {
 
@@ -57,7 +60,7 @@ record LongRange(
 
     private void respond(RangeResponse response) {
         RangeResponse tail = response;
-        // Rows returned on the heap are sent in one piece only if there is enough memory for that.
+        // If the rows came in the response object and are too large to send at once, move them to the buffer.
         int sizeBytes = response.getSerializedSize();
         if (sizeBytes > WHOLE_BYTES_MAX
                 || (sizeBytes > PART_BYTES && !context.room().isFree(true, () -> {}))) {

@@ -26,7 +26,7 @@ final class RangeReader {
 
     private static final int FIRST_KEYS = 10;
     private static final int KEYS_MAX = 1 << 20;
-    /** A member returns up to this many rows in the response itself, without using the caller's buffer. */
+    /** The number of rows in a page above which prefetching keys may pay off; see {@link #isCountCostly}. */
     private static final int FEW_KEYS = 32;
 
     private static final int KEYS_AHEAD = 8192;
@@ -37,7 +37,7 @@ final class RangeReader {
     private final RangeRequest range;
     private final int targetBytes;
 
-    /** The header, count and more fields for the whole range; null before the first page. */
+    /** The {@code header}, {@code count} and {@code more} fields for the whole range; null before the first page. */
     private @Nullable RangeResponse summary;
 
     private ByteString nextKey;
@@ -48,11 +48,11 @@ final class RangeReader {
     /** The average row size in the last page. */
     private long rowBytes = 1;
 
-    /** Whether pages come from an upstream etcd, which scans to the end of the range to compute each page's count. */
+    /** Whether to prefetch keys, because the store may scan the whole remaining range to count it for each page. */
     private boolean isCountCostly;
     /** Prefetched keys from {@link #nextKey} on. They give each page a tight range end, which keeps counting cheap. */
     private List<ByteString> keysAhead = List.of();
-    /** Falls to what fitted, so that long keys are not fetched only to be dropped. */
+    /** The number of keys to prefetch. Drops to the number last received, since fewer long keys fit in a page. */
     private int keysAheadMax = KEYS_AHEAD;
 
     RangeReader(KvService kv, RequestContext context, RangeRequest range, int targetBytes) {
@@ -73,7 +73,7 @@ final class RangeReader {
         pageKeys = (int) Math.max(1, Math.min(KEYS_MAX, targetBytes * rows.droppedRows() / rows.droppedBytes()));
     }
 
-    /** Limits the next page to {@code bytes} instead of the target size. The page still has at least one row. */
+    /** Limits the following pages to about {@code bytes} instead of the target size, but to at least one row. */
     void limitNextPage(int bytes) {
         limitBytes = bytes;
     }

@@ -16,8 +16,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends one range in chunks that, merged in order, equal Range's response. The next chunk is read once the last is
- * sent, so only one is in memory at a time. Only the last chunk has the header, count and more fields.
+ * Sends one range in chunks that, merged in order, equal Range's response. A chunk is read only after the previous one
+ * is sent. Only the last chunk has the fields {@code header}, {@code count} and {@code more}.
  *
  * <p>Source: RangeStream of etcd 3.7 ({@code server/etcdserver/v3_server.go}).
  */
@@ -61,8 +61,8 @@ final class RangeStreamExchange extends StreamExchange<RangeRequest, RangeStream
     }
 
     /**
-     * Only the first chunk of a linearizable range needs the other members. The Go client never retries this call, so
-     * the call waits out an election, and fails over only from a member that falls behind.
+     * Returns true only before the first chunk of a linearizable range, and only if this member is stalled. The call
+     * waits out a mere election instead of failing, because etcd's Go client never retries it.
      */
     @Override
     protected boolean needsAnotherMember() {

@@ -11,7 +11,6 @@ import io.garboard.proxy.call.PolledExchange;
 import io.grpc.Status;
 import org.jspecify.annotations.Nullable;
 
-/** One Maintenance.Snapshot stream. */
 final class SnapshotExchange extends PolledExchange<SnapshotRequest, SnapshotResponse> {
 
     private final MaintenanceService maintenance;

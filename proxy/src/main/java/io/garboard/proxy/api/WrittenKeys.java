@@ -51,7 +51,7 @@ final class WrittenKeys {
         return keys;
     }
 
-    /** Returns false for the common read-only branch, which cannot write a key twice. */
+    /** Returns whether the branch may write. A read-only branch needs no check for duplicate keys. */
     private static boolean worthChecking(List<RequestOp> branch) {
         for (RequestOp op : branch) {
             if (!op.hasRequestRange()) {

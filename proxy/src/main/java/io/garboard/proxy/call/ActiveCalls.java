@@ -86,12 +86,12 @@ public final class ActiveCalls {
         member.auth().awaitToken(context, next);
     }
 
-    /** Returns whether the client requires a leader, and this member knows none and is not stopping. */
+    /** Returns whether the client requires a leader and this member knows none. False while the member stops. */
     boolean lacksLeader(Exchange.Transport<?> client) {
         return !stopping && !member.hasLeader() && requiresLeader(client);
     }
 
-    /** Returns whether this member is unavailable and the caller is etcd's Go client, which alone sends its version. */
+    /** Returns whether this member is unavailable, and the caller is etcd's Go client, which can fail over. */
     boolean suggestsFailover(Exchange.Transport<?> client) {
         return !member.unavailability().isEmpty() && isGoClient(client);
     }
@@ -169,7 +169,7 @@ public final class ActiveCalls {
         return metrics.resources();
     }
 
-    /** Registers a stream. If the member is stopping, a stream that is not finite is ended immediately. */
+    /** Registers a stream. If the member is stopping, a long-lived stream, such as a watch, is ended immediately. */
     void add(StreamExchange<?, ?> stream) {
         streams.add(stream);
         if (stopping) {

@@ -24,7 +24,7 @@ final class Backpressure {
         return !paused;
     }
 
-    /** Charges request bytes until {@link #release}; false if they exceed the limit. */
+    /** Counts request bytes against the connection's limit until {@link #release}; false if they do not fit. */
     boolean retain(long bytes) {
         boolean fits = connection.retain(bytes);
         retainedBytes += fits ? bytes : 0;
@@ -33,8 +33,8 @@ final class Backpressure {
 
     /**
      * Returns the size of the stream's next chunk. A chunk larger than the flow-control window stays in memory while
-     * the client is not reading, so only a few streams per connection may send one. The others stay well within their
-     * windows, since an unsent tail would retain the whole chunk.
+     * the client is not reading, so only a few streams per connection may send one. Other streams get at most three
+     * quarters of their window, since even a few unsent bytes would keep the whole chunk in memory.
      */
     int nextChunkBytes(int wantedBytes, int windowBytes) {
         endReadAhead();

@@ -7,12 +7,12 @@ import org.jspecify.annotations.Nullable;
 
 /** The client's timeout for one call. Confined to the event loop. */
 final class CallDeadline {
-    /** A shorter timeout counts as expired. */
+    /** The minimum timeout. A call with a shorter one expires immediately. */
     private static final long MIN_NANOS = 1_000;
 
     private @Nullable Future<?> timer;
 
-    /** Returns false, having run {@code onExpiry}, if the timeout has expired already. */
+    /** Starts the timer. If the timeout has already expired, runs {@code onExpiry} and returns false. */
     boolean start(EventLoop eventLoop, long timeoutNanos, Runnable onExpiry) {
         if (timeoutNanos < MIN_NANOS) {
             onExpiry.run();

@@ -31,8 +31,8 @@ final class EndpointFailover {
     }
 
     /**
-     * Returns whether failover applies to the request, which it does for data requests that need a quorum. Maintenance
-     * requests must still reach an unhealthy member.
+     * Returns whether the request may fail over: KV, Lease and Authenticate requests may, except serializable ranges
+     * and read-only transactions. Maintenance requests must still reach an unhealthy member.
      */
     static boolean covers(String method, MessageLite request) {
         if (request instanceof RangeRequest range) {

@@ -74,11 +74,11 @@ public abstract class Exchange<I extends MessageLite, O extends MessageLite> {
         int send(O response, @Nullable ResponseBuffer rows);
 
         /**
-         * Sends the kept rows as the next part of one message, and empties the buffer. Only for a transport whose {@link
-         * #newBuffer} is a {@link RowBuffer}.
+         * Sends the buffered rows as the next part of one large message, and empties the buffer. Supported only if
+         * {@link #newBuffer} returns a {@link RowBuffer}.
          *
-         * @param messageBytes the size of the whole message for its first part, otherwise 0
-         * @param tail the message's other fields for its last part, otherwise null
+         * @param messageBytes the size of the whole message if this is its first part, otherwise 0
+         * @param tail the message's other fields if this is its last part, otherwise null
          */
         default void sendPart(RowBuffer rows, int messageBytes, @Nullable O tail) {
             throw new UnsupportedOperationException("this transport sends whole messages");
@@ -98,7 +98,7 @@ public abstract class Exchange<I extends MessageLite, O extends MessageLite> {
         /** Ends the call with a status. Call at most once. */
         void end(Status status);
 
-        /** Resets the stream if part of the response is still unsent. Call after {@link #end}. */
+        /** Aborts the stream or its connection if part of the response is still unsent. Call after {@link #end}. */
         default void discardUnsent() {}
     }
 
@@ -191,7 +191,7 @@ public abstract class Exchange<I extends MessageLite, O extends MessageLite> {
         }
     }
 
-    /** Writes the cancellation of one of a stream's requests to the access log, if the reason is denied access. */
+    /** Records in the access log that the server canceled a watcher, if the reason is denied access. */
     protected final void auditCancellation(String reason) {
         if (AccessLog.isDenial(reason)) {
             opening.calls()
@@ -333,8 +333,8 @@ public abstract class Exchange<I extends MessageLite, O extends MessageLite> {
     }
 
     /**
-     * Runs a request once the connection's queue admits it. A call may have only one request outstanding, and must call
-     * {@link #releaseSlot} after its response.
+     * Runs a request once the connection's queue admits it, or fails the call if that queue is full. A call may have
+     * only one request outstanding, and must call {@link #releaseSlot} after its response.
      */
     protected final void submit(Runnable request, int sizeBytes) {
         if (slot.tryAcquire(sizeBytes)) {

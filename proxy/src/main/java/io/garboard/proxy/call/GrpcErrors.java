@@ -9,7 +9,7 @@ import java.util.EnumMap;
 import java.util.Map;
 import java.util.Objects;
 
-/** The one place where failures become gRPC statuses. */
+/** Converts failures to gRPC statuses. */
 public final class GrpcErrors {
 
     private static final Map<EtcdError, Status> STATUSES = new EnumMap<>(EtcdError.class);

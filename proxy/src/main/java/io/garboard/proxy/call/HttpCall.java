@@ -65,7 +65,7 @@ public abstract class HttpCall<I extends Message, O extends MessageLite>
     /** The number of messages that the exchange has requested and not yet received. */
     private int wanted;
 
-    /** Set if the request is large, so that {@link Uploads} accounts for its memory. */
+    /** The state of a large request's upload, whose memory {@link Uploads} accounts for; otherwise null. */
     private @Nullable Upload upload;
 
     private long receivedBytes;
@@ -76,7 +76,6 @@ public abstract class HttpCall<I extends Message, O extends MessageLite>
     private boolean halfClosed;
     private boolean closed;
 
-    /** @param readsOneMessage whether to ignore the rest of the body after the first message */
     protected HttpCall(Method<I, O> method, Start start, BodyReader reader, boolean readsOneMessage) {
         this.method = method;
         this.start = start;
@@ -184,7 +183,7 @@ public abstract class HttpCall<I extends Message, O extends MessageLite>
                 }
             }
             if (upload != null && !upload.admitted && !closed) {
-                // Close the window after every chunk, since the client's SETTINGS acknowledgement widens it again.
+                // Reset the flow-control window after every chunk: a SETTINGS acknowledgement may have widened it.
                 stream.window(0);
                 exchange.slot.uploading(receivedBytes, System.nanoTime() - upload.beganNanos);
             }
@@ -208,7 +207,7 @@ public abstract class HttpCall<I extends Message, O extends MessageLite>
             if (reader.awaitedBytes() == 0 || bodyComplete) {
                 eventLoop().execute(HttpCall.this::deliver);
             } else {
-                // Twice the size, since a window is refilled only when half of it is used.
+                // Set the flow-control window to twice the size, since it is refilled only once half is used.
                 stream.window((int) Math.min(Integer.MAX_VALUE, 2L * sizeBytes));
             }
         }

@@ -10,7 +10,6 @@ import org.jspecify.annotations.Nullable;
  */
 public interface HttpStream {
 
-    /** Receives the events of a stream. */
     interface Listener {
 
         /**
@@ -65,7 +64,7 @@ public interface HttpStream {
     /** Sends messages that are already framed, and takes ownership of the buffer. */
     void send(ByteBuf messages);
 
-    /** Sends part of a message immediately, even in a unary response, and takes ownership of the buffer. */
+    /** Sends part of a message, and takes ownership of the buffer. gRPC streams write it at once, even if unary. */
     default void sendPart(ByteBuf part) {
         send(part);
     }
@@ -76,6 +75,6 @@ public interface HttpStream {
     /** Called instead of {@link #end} when the client has canceled or disconnected. */
     void abort(Throwable cause);
 
-    /** Resets the stream if part of the response is still unsent. Call after {@link #end}. */
+    /** Aborts the stream or its connection if part of the response is still unsent. Call after {@link #end}. */
     void discardUnsent();
 }

@@ -4,8 +4,8 @@ import com.google.protobuf.ByteString;
 import io.garboard.core.row.ResponseBuffer;
 
 /**
- * Accepts any number of rows in bounded memory: it keeps the first rows, at least one, and only measures the rest. The
- * total size suffices to start a message. The dropped rows are read again once the kept ones are sent.
+ * Accepts any number of rows in bounded memory. It keeps the first rows (at least one), and drops the rest after
+ * counting their size, which a message's length prefix needs. The caller reads the dropped rows again later.
  */
 public interface RowBuffer extends ResponseBuffer {
 

@@ -10,7 +10,7 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.spi.LoggingEventBuilder;
 
 /**
- * Logs slow requests with their caller and a breakdown of their time. Never logs an object's name or value.
+ * Logs slow requests with their caller and a breakdown of their time. Omits Kubernetes object names and values.
  *
  * @param warnNanos the duration above which a request is logged; 0 to log nothing
  */

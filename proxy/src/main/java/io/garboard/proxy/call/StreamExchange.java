@@ -8,9 +8,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * A streaming call, or a unary one that may wait long. It may send the member several requests, and does not count as
- * in flight between them. {@link ActiveCalls} ends it when the member stops (unless it is finite), when it needs
- * another member, or when it requires a leader and there has been none for too long.
+ * A streaming call, or a unary one that may wait long. It may send the member several requests. {@link ActiveCalls}
+ * ends the call when the member stops (unless {@link #isFinite}), when the client should fail over to another member,
+ * or when the call requires a leader and there has been none for too long.
  */
 public abstract class StreamExchange<I extends MessageLite, O extends MessageLite> extends Exchange<I, O> {
 
@@ -47,12 +47,15 @@ public abstract class StreamExchange<I extends MessageLite, O extends MessageLit
         return calls().isStalled();
     }
 
-    /** Whether the member has long been leaderless, and the client can fail over but did not require a leader. */
+    /**
+     * Returns whether the client should fail over because this member has long had no leader. False if the client set
+     * etcd's require-leader option, since it then gets the "no leader" error instead.
+     */
     protected final boolean shouldFailOverForLeader() {
         return !requiresLeader && suggestsFailover() && !calls().hasLeader();
     }
 
-    /** Ends the stream after a pause if it needs another member, and returns whether it does. */
+    /** If the client should fail over to another member, ends the stream after a pause and returns true. */
     protected final boolean failOver() {
         String reason = calls().unavailability();
         if (reason.isEmpty() || !needsAnotherMember()) {
@@ -111,7 +114,7 @@ public abstract class StreamExchange<I extends MessageLite, O extends MessageLit
         }
     }
 
-    /** Thread-safe. */
+    /** Ends the stream with the error. Thread-safe. */
     final void end(EtcdError error) {
         onEventLoop(() -> end(GrpcErrors.status(error)));
     }

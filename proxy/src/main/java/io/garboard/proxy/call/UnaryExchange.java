@@ -11,8 +11,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A call with one request and one response. Any thread may call the methods of {@link UnaryHandler.Reply}: they pass
- * the result to the event loop in one task, so that the core's loops neither encode nor write.
+ * A call with one request and one response. Any thread may complete it through {@link UnaryHandler.Reply}: the result
+ * is passed to the event loop in one task, so that the member's own threads neither encode nor write responses.
  */
 public final class UnaryExchange<I extends MessageLite, O extends MessageLite> extends Exchange<I, O>
         implements UnaryHandler.Reply<O> {
@@ -218,7 +218,7 @@ public final class UnaryExchange<I extends MessageLite, O extends MessageLite> e
         laterOnEventLoop(task);
     }
 
-    /** The error that replaces a dropped response. For a write, it must say that the write was applied. */
+    /** Returns the error for a response dropped for lack of memory. For a write, it says the write was applied. */
     private EtcdError droppedResponseError() {
         return context().isProposed() ? EtcdError.ANSWER_TOO_LARGE_APPLIED : EtcdError.TOO_MANY_REQUESTS;
     }

@@ -21,14 +21,14 @@ public interface UnaryHandler<I, O> {
         @Nullable
         ResponseBuffer buffer();
 
-        /** Succeeds although {@link #buffer} has dropped rows. They are read from {@code rest} as sending proceeds. */
+        /** Sends a response too large for {@link #buffer}. The remaining rows are read from {@code rest} on demand. */
         void succeed(O tail, DroppedRows rest);
 
         /** Queues a task on the event loop. */
         void executeLater(Runnable task);
     }
 
-    /** Rereads the rows that a {@link RowBuffer} has dropped. */
+    /** Reads again the rows that did not fit into a {@link RowBuffer}. */
     @FunctionalInterface
     interface DroppedRows {
         /** Puts the next rows into an empty buffer. The callback gets whether they are the last. */

@@ -11,7 +11,7 @@ final class WatchResumption {
 
     static final long LEADER_POLL_MILLIS = 20;
 
-    /** Together the polls last two default election timeouts. */
+    /** How many times a new call checks for a leader before it is refused: two default election timeouts in all. */
     private static final int LEADER_POLLS = 100;
 
     private WatchResumption() {}

@@ -112,7 +112,7 @@ final class AbandonedKeys {
             ended();
         }
 
-        /** Retries a transient error. The deletion keeps its slot meanwhile, so a busy member gets fewer requests. */
+        /** Retries a transient error. The deletion counts as running meanwhile, so a busy member gets less load. */
         @Override
         public void fail(EtcdError error) {
             if (ConcurrencyErrors.isRetryable(error)) {

@@ -30,7 +30,7 @@ final class CampaignExchange extends OwnershipExchange<CampaignRequest, Campaign
                 .build();
     }
 
-    /** Fails a candidate whose key is gone. etcd does not check this, and reports the candidate as leader. */
+    /** Returns "not leader" for a candidate whose key is gone. etcd would report that candidate as the leader. */
     @Override
     protected Status keyLostStatus() {
         return ConcurrencyErrors.NOT_LEADER;

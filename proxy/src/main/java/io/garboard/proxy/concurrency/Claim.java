@@ -8,7 +8,7 @@ import io.garboard.etcd.txn.Txns;
 import io.garboard.etcd.wire.TxnResponse;
 
 /**
- * The key of one caller among the {@link Contenders}.
+ * The key that represents one caller in the queue of a lock or election; see {@link Contenders}.
  *
  * <p>Calls with the same lease share a key, and a disconnected client may retry, possibly on another member, before its
  * first call has ended. So each call puts the key, and deletes it only if no other call has put it since. Otherwise the

@@ -20,8 +20,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A call that completes when its caller owns a lock or leads an election. It puts the caller's key among the
- * {@link Contenders}, and waits until all older keys are gone. Each call watches only its predecessor, so a release
- * wakes a single waiter. If the call ends early for any reason, its key is deleted.
+ * {@link Contenders}, and waits until all older keys are gone. Each call watches only the next older key, so a release
+ * wakes a single waiter. A call that ends while waiting deletes its key, unless another call with the same lease has
+ * put the key since, or already owns the lock through it.
  *
  * <p>At any time the call has one request in flight, one open watch, or one scheduled retry.
  *
@@ -59,7 +60,7 @@ abstract class OwnershipExchange<I extends MessageLite, O extends MessageLite> e
      * @param value the key's value, or null for none
      */
     protected final void contend(Contenders contenders, long lease, @Nullable ByteString value) {
-        // The call retains the name, the caller's key and the predecessor's key.
+        // Reserve memory for three copies of the name: itself, the caller's key and the key that it waits for.
         if (!keep(3L * contenders.name().size())) {
             return;
         }

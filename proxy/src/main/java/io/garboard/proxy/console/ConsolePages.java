@@ -40,7 +40,7 @@ public final class ConsolePages {
     private final AccessRules access;
     private final ProxyConfig config;
 
-    /** Accepts loopback names, the console URLs' hosts, and the hosts that {@code --host-whitelist} names. */
+    /** Creates the pages. Allowed hosts are loopback, the console URLs' and those in {@code --host-whitelist}. */
     public ConsolePages(Api gateway, ProxyConfig config) {
         this.config = config;
         this.gateway = gateway;

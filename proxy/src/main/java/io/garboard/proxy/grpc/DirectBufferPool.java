@@ -21,14 +21,14 @@ final class DirectBufferPool {
     /** The pool's maximum size: enough for a list page of 10,000 Pods. */
     private static final long BYTES_MAX = 48L << 20;
 
-    /** Used as a stack, since the most recently returned buffer is likely still in the CPU's caches. */
+    /** The free buffers, as a stack: the most recently returned one is likely still in the CPU's caches. */
     private final Deque<WeakReference<ByteBuffer>> idle = new ArrayDeque<>();
 
     private long availableBytes;
 
     /**
-     * Creates a pool of at most half the default {@code --max-buffer-bytes}, so that stalled clients that hold all of
-     * it do not make others wait.
+     * Creates a pool of at most half the default {@code --max-buffer-bytes}. Even if stalled clients hold the whole
+     * pool, other clients then still have buffer space.
      */
     DirectBufferPool() {
         this(Math.min(BYTES_MAX, ConnectionLimits.directMemoryBytes() / 12));

@@ -187,7 +187,7 @@ final class DirectRowBuffer implements RowBuffer {
         return handOver(head.putInt(1, sizeBytes).flip(), tail);
     }
 
-    /** The kept rows as a part of a message; see {@link Exchange.Transport#sendPart}. */
+    /** Returns the buffered rows as one part of a large message; see {@link Exchange.Transport#sendPart}. */
     ByteBuf part(int messageBytes, @Nullable MessageLite tail) {
         return handOver(
                 messageBytes == 0

@@ -22,12 +22,12 @@ final class GrpcCall<I extends Message, O extends MessageLite> extends HttpCall<
 
     private final MessageReader reader;
     private final DirectBufferPool bufferPool;
-    /** A server-streaming call's request. As in grpc-go, it is held until the body ends, to rule out a second one. */
+    /** The request of a server-streaming call, held until the body ends to rule out a second one, as in grpc-go. */
     private @Nullable I only;
 
     private int onlyBytes;
 
-    /** As in etcd, a unary call ignores everything after its first message. */
+    /** Creates a call. As in etcd, a unary call ignores everything after its first message. */
     GrpcCall(Method<I, O> method, Start start, MessageReader reader, DirectBufferPool bufferPool) {
         super(method, start, reader, method.isUnary());
         this.reader = reader;

@@ -16,9 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves {@code /livez}, {@code /readyz} or one check's sub-path, and responds {@code ok} or lists the failures. The
- * query parameter {@code verbose} always lists all checks, {@code exclude=NAME} skips one, and {@code strict} lowers
- * their {@link Tolerance}.
+ * Serves {@code /livez}, {@code /readyz} or one check's sub-path. Responds {@code ok}, or lists every check's result if
+ * one fails or the query has {@code verbose}. {@code exclude=NAME} skips a check, and {@code strict} makes some
+ * otherwise tolerated failures count; see {@link Tolerance}.
  */
 final class ChecksService implements HttpService {
 

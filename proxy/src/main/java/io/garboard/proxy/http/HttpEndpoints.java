@@ -86,7 +86,6 @@ public final class HttpEndpoints {
         services.forEach((path, service) -> server.service(path, new AccessControl(service, access)));
     }
 
-    /** Returns the metrics and health services by path. */
     private Map<String, HttpService> metricsAndHealth() {
         Map<String, HttpService> services = new HashMap<>();
         services.put(
@@ -104,7 +103,7 @@ public final class HttpEndpoints {
                 new HealthCheck("non_learner", this::nonLearner)));
         Supplier<String> trouble = encryptionTrouble;
         if (trouble != null) {
-            // Failures can be tolerated: a key service outage hits all members, and must not make them all unready.
+            // This check may pass as degraded: a key service outage hits all members, and must not make all unready.
             ready.add(new HealthCheck(
                     "encryption",
                     () -> CompletableFuture.completedFuture(trouble.get()),

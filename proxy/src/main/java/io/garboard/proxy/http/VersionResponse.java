@@ -11,7 +11,7 @@ public final class VersionResponse {
 
     private VersionResponse() {}
 
-    /** Builds the response. {@code clusterVersion} is empty until agreed, and then is also the storage version. */
+    /** Builds the response. {@code clusterVersion} is empty until the members have agreed on a version. */
     public static HttpResponse of(Versions versions, String clusterVersion) {
         String agreed = clusterVersion.isEmpty() ? "not_decided" : clusterVersion;
         String storage = clusterVersion.isEmpty() ? versions.storage() : clusterVersion;

@@ -67,7 +67,7 @@ final class GatewayPaths {
             /election/resign                  v3electionpb.Election/Resign
             """;
 
-    /** The methods that the console's pages may call. None returns a stored value, except of non-secret objects. */
+    /** The methods that the console's pages may call. None of them returns the value of a secret object. */
     private static final String CONSOLE_TABLE = """
             /console/space                    garboard.console.v1.Console/Space
             /console/traffic                  garboard.console.v1.Console/Traffic

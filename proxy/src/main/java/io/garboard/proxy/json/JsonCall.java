@@ -32,7 +32,7 @@ final class JsonCall<I extends Message, O extends MessageLite> extends HttpCall<
     private final int maxMessageBytes;
 
     /**
-     * As in etcd, a method that takes one message ignores the rest of the body.
+     * Creates a call. As in etcd, a method that takes one message ignores the rest of the body.
      *
      * @param maxMessageBytes the limit on a request's size in protobuf encoding
      */

@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class JsonDecoder {
 
-    /** Field names are not cached, since a client could send any number of distinct ones. */
+    /** Creates parsers that do not cache field names, since a client could send any number of distinct ones. */
     private static final JsonFactory JSON = JsonFactory.builder()
             .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
             .disable(JsonFactory.Feature.CHARSET_DETECTION)

@@ -17,7 +17,7 @@ import io.netty.buffer.ByteBufAllocator;
  */
 record JsonResponse(ByteBufAllocator allocator) implements ResponseFraming {
 
-    /** Includes {@code grpc-metadata-content-type}, which etcd's gateway forwards from its gRPC response. */
+    /** The headers of a successful response. As in etcd's gateway, they include the gRPC content type. */
     private static final ResponseHeaders HEADERS = ResponseHeaders.builder(HttpStatus.OK)
             .contentType(MediaType.JSON)
             .add("grpc-metadata-content-type", "application/grpc")

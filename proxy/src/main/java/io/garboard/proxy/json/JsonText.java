@@ -17,7 +17,6 @@ import java.util.List;
  */
 final class JsonText {
 
-    /** Writes a part of the text. */
     @FunctionalInterface
     interface Part {
 

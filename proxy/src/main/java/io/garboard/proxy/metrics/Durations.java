@@ -12,7 +12,7 @@ import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** etcd's histograms of durations, with etcd's buckets. Observed from core loops, read at every scrape. */
+/** etcd's duration histograms, with etcd's buckets. Thread-safe. */
 public final class Durations {
 
     /** The histograms, under etcd's metric names. Each bucket's bound is twice the previous one. */

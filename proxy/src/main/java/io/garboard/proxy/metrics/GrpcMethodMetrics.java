@@ -4,7 +4,7 @@ import io.grpc.Status;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
-/** The counters of one gRPC method. Written from event loops and core loops, read at every scrape. */
+/** The counters of one gRPC method. Thread-safe. */
 public final class GrpcMethodMetrics {
 
     private final String type;

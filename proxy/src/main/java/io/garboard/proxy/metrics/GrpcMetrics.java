@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class GrpcMetrics {
 
-    /** Further client API versions are counted as "unknown": clients choose the text, and each series costs memory. */
+    /** The limit on distinct client API version labels, which clients choose. Others count as "unknown". */
     private static final int MAX_API_VERSIONS = 64;
 
     private static final int MAX_API_VERSION_CHARS = 256;

@@ -4,7 +4,7 @@ import io.prometheus.metrics.core.metrics.Histogram;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import java.util.stream.IntStream;
 
-/** Creates histograms for hot paths. Micrometer's timers read the clock at each sample, for a moving maximum. */
+/** Creates Prometheus histograms for hot paths. Unlike Micrometer's timers, they read no clock per sample. */
 record Histograms(PrometheusRegistry registry) {
 
     /** Registers a histogram whose bucket bounds start at {@code first} and double. */

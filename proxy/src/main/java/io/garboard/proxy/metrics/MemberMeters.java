@@ -31,7 +31,7 @@ public final class MemberMeters {
     private final MultiGauge prefixLimits;
     private final Member member;
     private final Supplier<String> agreedVersion;
-    /** A counter in etcd, but a gauge here, since the registry would append {@code _total} to a counter's name. */
+    /** Failed learner promotions. A gauge, since the registry would append {@code _total} to a counter's name. */
     private final MultiGauge failedPromotions;
 
     public MemberMeters(MeterRegistry registry, Member member, Versions versions) {

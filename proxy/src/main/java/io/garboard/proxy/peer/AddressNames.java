@@ -51,7 +51,7 @@ final class AddressNames {
         return anyOf(lookups);
     }
 
-    /** Runs the lookups in parallel, because a DNS timeout is longer than the handshake's timeout. */
+    /** Returns whether any lookup succeeds. They run in parallel, as one DNS timeout would outlast the handshake. */
     static boolean anyOf(List<BooleanSupplier> lookups) {
         CompletableFuture<Boolean> found = new CompletableFuture<>();
         CompletableFuture<?>[] running = lookups.stream()
@@ -67,7 +67,10 @@ final class AddressNames {
         return found.join();
     }
 
-    /** The owner of an address controls its PTR records, so a name counts only if it resolves to the address. */
+    /**
+     * Returns the address's PTR names that match a pattern and also resolve back to the address. The second check is
+     * needed because the owner of an address can put any name into its PTR records.
+     */
     private static List<String> confirmedNames(InetAddress address, List<String> patterns) {
         return ptrRecords(address).stream()
                 .filter(name -> matches(List.of(name), patterns))
@@ -101,7 +104,7 @@ final class AddressNames {
         return name.equals(address.getHostAddress()) ? List.of() : List.of(name);
     }
 
-    /** Queries the DNS servers in resolv.conf, or localhost if there are none. */
+    /** Returns the address's PTR records from the DNS servers in resolv.conf, or none if the query fails. */
     @SuppressWarnings("BanJNDI") // reads DNS records as text, and looks up no object
     private static List<String> ptrRecords(InetAddress address) {
         Properties settings = new Properties();

@@ -54,7 +54,7 @@ final class ConnectionFailures {
         return cause;
     }
 
-    /** TLS exceptions count as wrappers, because only their innermost cause says what is wrong with a certificate. */
+    /** Returns whether the exception only wraps the real error. TLS exceptions do: their cause has the details. */
     private static boolean isWrapper(Throwable failure) {
         return failure instanceof DecoderException
                 || failure instanceof CompletionException

@@ -4,7 +4,7 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Remembers the last request that was rejected as coming from another cluster or origin. Thread-safe. */
+/** Remembers the last peer rejected for belonging to another cluster, or another restore of it. Thread-safe. */
 final class ForeignCallers {
 
     /** How long a rejection is reported. A rejected member retries at least once a second while it runs. */

@@ -15,7 +15,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class FrameReader {
 
-    /** Receives the decoded frames. */
     interface Sink {
         void message(Message message);
 

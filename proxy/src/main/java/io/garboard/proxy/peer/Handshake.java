@@ -13,9 +13,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Validates the headers of a peer request. The protocol version and the cluster ID must match, the origins must not
- * conflict, and the request must be addressed to this member. The sender must not have been removed, or have lost its
- * data. Thread-safe.
+ * Validates the headers of a peer request. The protocol version and the cluster ID must match, and the two members must
+ * not stem from different bootstraps or restores. The request must be addressed to this member. The sender must not
+ * have been removed, or have lost its data. Thread-safe.
  */
 final class Handshake {
 

@@ -61,7 +61,7 @@ public final class HttpPeerNetwork implements PeerNetwork {
     }
 
     /**
-     * Creates a network that also serves a self-managed member's status, and knows the peer URLs in the flags.
+     * Creates a network that also serves the status that members with {@code --self-managed} exchange.
      *
      * @param status supplies that status, or null while there is none to serve
      */
@@ -184,7 +184,7 @@ public final class HttpPeerNetwork implements PeerNetwork {
         return link == null ? Optional.empty() : link.recentError();
     }
 
-    /** Returns which member of another cluster or origin was rejected in the last few seconds, and why. */
+    /** Returns the peer that was just rejected for belonging to another cluster or another restore, and why. */
     public Optional<String> foreignCaller() {
         return foreign.recent();
     }

@@ -99,7 +99,7 @@ final class InboundSnapshot implements Subscriber<HttpObject> {
         }
     }
 
-    /** Runs on the blocking executor. */
+    /** Writes a chunk to the receiver, and releases it. Runs on the blocking executor. */
     private void store(ByteBuf chunk) {
         try {
             receiver.write(chunk.nioBuffer());
@@ -148,7 +148,7 @@ final class InboundSnapshot implements Subscriber<HttpObject> {
         }
     }
 
-    /** Runs on the blocking executor. */
+    /** Completes the snapshot, and reports the outcome to the sender. Runs on the blocking executor. */
     private void complete() {
         String outcome = PeerProtocol.DELIVERED;
         try {

@@ -147,7 +147,7 @@ final class InboundStream implements Subscriber<HttpObject>, FrameReader.Sink {
 
     @Override
     public void probe(long nonce) {
-        // Check the origin again: this member may have learned its own since the handshake.
+        // Compare the cluster origins again: this member may have learned its own only after the handshake.
         if (origin.conflictsWith(handler.origin())) {
             close(Handshake.ORIGIN_MISMATCH);
         }

@@ -131,7 +131,7 @@ final class OutboundSnapshot implements Publisher<HttpObject>, Subscription, Sub
         blocking.execute(() -> read(from));
     }
 
-    /** Runs on the blocking executor. */
+    /** Reads the next chunk from the file, and passes it to the event loop. Runs on the blocking executor. */
     private void read(long from) {
         int length = (int) Math.min(CHUNK_BYTES, sizeBytes - from);
         ByteBuf chunk;

@@ -64,7 +64,7 @@ public record PeerConfig(
     public record Timing(
             long connectMillis, long probeMillis, long silenceMillis, long backoffMinMillis, long backoffMaxMillis) {
 
-        /** Follows etcd where it has an equivalent: a connection that is silent for 5 s is dead. */
+        /** The default timing. As in etcd, a connection counts as dead after 5 s without a response. */
         public static final Timing DEFAULT = new Timing(2_000, 1_000, 5_000, 50, 1_000);
 
         public Timing {

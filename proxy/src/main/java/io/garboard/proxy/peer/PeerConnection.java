@@ -137,7 +137,7 @@ final class PeerConnection {
         return response;
     }
 
-    /** Fails with a {@link ConnectException} only if the request was not sent. */
+    /** Sends a request and collects its response. A {@link ConnectException} means that it was never sent. */
     CompletableFuture<AggregatedHttpResponse> call(HttpRequest request, long timeoutMillis) {
         if (loop.isShuttingDown()) {
             return CompletableFuture.failedFuture(new ConnectException("the network is closed"));

@@ -159,8 +159,8 @@ final class PeerLink implements PeerStream.Owner {
     }
 
     /**
-     * Returns whether a quorum is connected without this peer. Only then is a new address that the peer announces safe
-     * to dial: otherwise a copy of the peer could complete a second quorum, on this side of a partition.
+     * Returns whether a quorum is connected without this peer. Only then is an unknown address that the peer announces
+     * safe to dial: otherwise a process on a copy of the peer's disk could form a second quorum during a partition.
      */
     private boolean hasQuorumWithoutPeer() {
         List<ClusterMember> voters = context.handler().clusterMembers().stream()
@@ -250,7 +250,7 @@ final class PeerLink implements PeerStream.Owner {
             context.handler().reportDataLost(memberId);
         }
         if (wasUp && !wasActive && refusal == null) {
-            // The other stream's failure, which usually has the same cause, has already been logged.
+            // The link's other stream is already down, and reports its own failure, usually with the same cause.
             return;
         }
         lastErrorNanos = System.nanoTime();

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 final class PeerLinks {
 
     private final PeerContext context;
-    /** Copy-on-write. Clusters are small, so a linear search is faster than a map. */
+    /** The links, as a copy-on-write list. Clusters are small, so a linear search is faster than a map. */
     private volatile List<PeerLink> links = List.of();
 
     private boolean closed;

@@ -36,7 +36,7 @@ final class PeerListeners {
     private static final int STREAM_WINDOW_BYTES = 4 << 20;
     private static final int CONNECTION_WINDOW_BYTES = 16 << 20;
 
-    /** Each peer needs a connection per stream kind and one for snapshots. The rest is headroom for reconnects. */
+    /** The connection limit. Each peer needs two for messages and one for snapshots; the rest is for reconnects. */
     private static final int MAX_CONNECTIONS = 128;
     /** The minimum interval between a peer's HTTP/2 pings. Members ping at most once a second. */
     private static final long MIN_PING_MILLIS = 500;

@@ -19,17 +19,17 @@ final class PeerLocator {
 
     enum Verdict {
         ADMIT,
-        /** The caller is the original member. The current connection leads to a clone of it, and must be closed. */
+        /** Admit the caller, and close the current connection: it leads to a process on a copy of the caller's disk. */
         ADMIT_ORIGINAL,
         REFUSE
     }
 
     private final long cloneAfterNanos;
 
-    /** URLs announced by clones of the peer while the original ran. They are not dialed, even while it restarts. */
+    /** The URLs announced by processes that run on a copy of the peer's disk. They are not dialed. */
     private final Set<List<String>> clones = new HashSet<>();
 
-    /** When each set of announced URLs was first refused during the current connection. */
+    /** When a second process with the peer's ID was first refused during this connection, by its announced URLs. */
     private final Map<List<String>, Long> refusedNanos = new HashMap<>();
 
     private List<String> movedTo = List.of();
@@ -44,7 +44,7 @@ final class PeerLocator {
         this.cloneAfterNanos = cloneAfterNanos;
     }
 
-    /** @param process the peer's random per-start ID; empty if the peer runs an older release */
+    /** Records a connection to the peer's {@code process}: its random ID, or empty for an older release. */
     synchronized void connected(String process, boolean atListedUrl) {
         connected = process;
         atAnnouncedUrl = !atListedUrl;
@@ -55,7 +55,7 @@ final class PeerLocator {
         refusedNanos.clear();
     }
 
-    /** @param announced the caller's new peer URLs; empty unless the caller has moved */
+    /** Decides whether to accept a stream from a process. {@code announced} has its new URLs if it has moved. */
     synchronized Verdict checkCaller(String process, List<String> announced, long nowNanos) {
         if (process.equals(connected)) {
             movedTo = atAnnouncedUrl ? announced : List.of();
@@ -90,7 +90,7 @@ final class PeerLocator {
         movedTo = List.of();
     }
 
-    /** Called when the peer's URLs in the member list have changed. Forgets the addresses of known clones. */
+    /** Called when the peer's URLs in the member list have changed. Unblocks the URLs in {@link #clones}. */
     synchronized void peerUrlsUpdated() {
         clones.clear();
         atAnnouncedUrl = false;

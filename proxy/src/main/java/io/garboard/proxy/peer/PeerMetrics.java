@@ -17,7 +17,7 @@ import java.util.concurrent.atomic.LongAdder;
 /** The metrics of the peer network, under etcd's names. Thread-safe. */
 public final class PeerMetrics {
 
-    /** Bounds label cardinality, since member IDs come from requests. Further members are counted under ID 0. */
+    /** The limit on peers with their own series, since IDs come from requests. Others are counted under ID 0. */
     private static final int MAX_MEMBERS = 64;
 
     private static final Duration RTT_FIRST_BUCKET = Duration.ofNanos(100_000);
@@ -110,7 +110,7 @@ public final class PeerMetrics {
             receiveFailures.increment();
         }
 
-        /** Called at most once a second, so looking up the timer on each call is cheap enough. */
+        /** Records a probe's round-trip time. Probes are rare, so looking up the timer each time is cheap enough. */
         void roundTrip(long nanos) {
             roundTrips.register(registry).record(nanos, TimeUnit.NANOSECONDS);
         }

@@ -30,7 +30,7 @@ final class PeerProtocol {
     static final String MESSAGES = BASE + "messages/";
     static final String CALL = BASE + "call";
     static final String SNAPSHOT = BASE + "snapshot";
-    /** Serves a {@code ManagedStatus}. Needs no handshake, because the caller may have no cluster yet. */
+    /** The path that serves a {@code ManagedStatus}. It has no handshake, as the caller may have no cluster yet. */
     static final String STATUS = BASE + "status";
 
     /** Serves a {@code ManagedStatus} to peers that wait to import etcd's data. Every member serves this path. */
@@ -50,7 +50,7 @@ final class PeerProtocol {
      */
     static final AsciiString NO_DATA = AsciiString.cached("garboard-no-history");
 
-    /** Present if a stream's sender has a leader, and knows that the receiver has run. Older releases omit it. */
+    /** Present if a stream's sender is a voter with a leader and the receiver has run. Older releases omit it. */
     static final AsciiString RECEIVER_IS_EXPECTED = AsciiString.cached("garboard-receiver-is-missed");
 
     /**
@@ -86,8 +86,8 @@ final class PeerProtocol {
     static final int PROBE_BYTES = 1 + Long.BYTES;
 
     /**
-     * A nonce that the receiver sends unsolicited while data arrives but probes do not, as when they queue behind a
-     * large entry on a slow link. Older releases ignore it.
+     * The nonce that a receiver sends unasked to show that data is still arriving, although no probe has come. On a
+     * slow link, probes can queue behind a large entry. Older releases ignore this nonce.
      */
     static final long PROGRESS_NONCE = 0;
 

@@ -71,7 +71,7 @@ final class PeerServices {
         }
     }
 
-    /** Reports contacts and join requests from a caller with a trusted certificate, even if it is not a member. */
+    /** Tells the handler if a caller with a trusted certificate treats this server as a member, or asks to join. */
     private void noteTrusted(RequestHeaders headers) {
         String authority = headers.authority();
         if (authority != null && PeerProtocol.isForMember(headers)) {
@@ -83,7 +83,7 @@ final class PeerServices {
         }
     }
 
-    /** Checked per request, because a member can have both plaintext and TLS listeners. */
+    /** Returns whether the caller presented a certificate. A member can have both plaintext and TLS listeners. */
     private static boolean hasCertificate(ServiceRequestContext ctx) {
         SSLSession session = ctx.sslSession();
         return session != null && ClientAddressCheck.certificate(session) != null;
@@ -93,7 +93,7 @@ final class PeerServices {
         return streams;
     }
 
-    /** Returns 404 if there is no status, so a member that is not self-managed looks like an older release. */
+    /** Serves the status, or 404 if there is none, as an older release without this path would. */
     static HttpResponse status(@Nullable ManagedStatus status) {
         return status == null ? notFound() : HttpResponse.of(HttpStatus.OK, MediaType.PROTOBUF, status.toByteArray());
     }

@@ -3,7 +3,10 @@ package io.garboard.proxy.peer;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** The peer URLs that resolve to the same address as one of a member's own. Confined to one thread, which it never blocks. */
+/**
+ * Detects peer URLs that resolve to the same address as one of this member's own URLs. Confined to one thread; DNS
+ * lookups run in the background.
+ */
 public final class PeerUrlAliases {
     private final List<String> own;
     private List<String> compared = List.of();
@@ -13,7 +16,7 @@ public final class PeerUrlAliases {
         this.own = own;
     }
 
-    /** False until a lookup has found a match, so the caller polls. */
+    /** Returns whether any of the URLs is an alias of this member's. False while lookups run, so call it again. */
     public boolean includeAny(List<String> urls) {
         if (!urls.equals(compared) || (match.isDone() && !match.join())) {
             compared = urls;

@@ -14,7 +14,7 @@ final class SendQueue {
 
     enum Offer {
         QUEUED,
-        /** The message is the first that the open queue has dropped since it last accepted one. */
+        /** The message was dropped for lack of room, and is the first to be dropped since one was last queued. */
         DROPPED_FIRST,
         DROPPED
     }

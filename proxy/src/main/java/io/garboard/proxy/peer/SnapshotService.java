@@ -41,7 +41,7 @@ final class SnapshotService implements HttpService {
         return HttpResponse.of(response);
     }
 
-    /** Runs on the blocking executor, because the receiver may check the disk for a partial transfer to resume. */
+    /** Offers the snapshot to the member, and starts receiving it if accepted. May block on disk I/O. */
     private void offer(
             HttpRequest http, SnapshotHeader header, EventLoop loop, CompletableFuture<HttpResponse> response) {
         try {

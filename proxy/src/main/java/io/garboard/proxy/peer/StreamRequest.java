@@ -22,7 +22,7 @@ final class StreamRequest implements Publisher<HttpObject>, Subscription {
 
     private static final int MAX_REASON_BYTES = 1024;
 
-    /** Callbacks for the request's events. {@link #ended} is called once, and last. */
+    /** Callbacks for the request's events. {@link #ended} is called at most once. */
     interface Owner {
         void accepted(StreamRequest request, ResponseHeaders headers);
 

@@ -47,7 +47,10 @@ final class CaNameConstraints {
         }
     }
 
-    /** Returns whether the chain has name constraints, and only kinds that Go applies to SANs. Throws if violated. */
+    /**
+     * Returns whether the chain's CAs have name constraints, and all of them are of the kinds that Go applies to SANs:
+     * DNS name, IP address, email address and URI. Throws if it finds a SAN that violates one.
+     */
     static boolean limitOnlyAlternativeNames(List<X509Certificate> chain) throws CertificateException {
         boolean found = false;
         for (X509Certificate ca : chain.subList(1, chain.size())) {

@@ -64,8 +64,8 @@ public final class CertificateAuthority {
     }
 
     /**
-     * Returns this CA, renewed if it would not outlast a certificate issued now by ten years. The name and the key stay
-     * the same, so both the old and the new CA certificate verify everything that the CA has issued.
+     * Returns this CA, with a renewed certificate if the current one expires within twenty years. The name and the key
+     * stay the same, so both the old and the new CA certificate verify everything that the CA has issued.
      */
     public CertificateAuthority extended(Instant now) throws IOException {
         try {
@@ -127,7 +127,7 @@ public final class CertificateAuthority {
         }
     }
 
-    /** Returns a new private key in PEM. It is RSA, as kube-apiserver reads no public key from a PKCS #8 EC key. */
+    /** Returns a new RSA private key in PEM. kube-apiserver cannot derive a public key from a PKCS #8 EC key. */
     public static String newSigningKey() throws IOException {
         try {
             return SelfSigned.pem("PRIVATE KEY", newRsaKeyPair().getPrivate().getEncoded());

@@ -26,7 +26,10 @@ final class CertificateHosts {
                         .anyMatch(name -> Arrays.equals(address, NetUtil.createByteArrayFromIpAddressString(name)));
     }
 
-    /** Unlike Go, falls back to the common name if the server has no DNS SANs, because older releases accept that. */
+    /**
+     * Checks that the certificate is valid for the host. Unlike Go, falls back to the common name if there are no DNS
+     * SANs, because older Garboard releases accept such certificates.
+     */
     static void checkServer(X509Certificate certificate, String host) throws CertificateException {
         if (covers(certificate, host)) {
             return;
@@ -53,7 +56,7 @@ final class CertificateHosts {
                         .toList();
     }
 
-    /** A leading {@code *} stands for exactly one label. */
+    /** Matches a host name against a pattern, in which a leading {@code *} stands for exactly one label. */
     static boolean dnsMatches(String pattern, String host) {
         String lowerPattern = pattern.toLowerCase(Locale.ROOT).replaceFirst("\\.$", "");
         String lowerHost = host.toLowerCase(Locale.ROOT).replaceFirst("\\.$", "");

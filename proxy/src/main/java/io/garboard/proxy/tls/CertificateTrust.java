@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * Without a CA file, servers are verified by the system's CAs and no client is trusted. Thread-safe.
  */
 final class CertificateTrust extends X509ExtendedTrustManager implements ResumableX509ExtendedTrustManager {
-    /** Announcing more CAs to clients could overflow the handshake message. */
+    /** With more trusted CAs than this, none are announced to clients, as they could overflow the handshake. */
     private static final int MAX_ANNOUNCED_CAS = 64;
 
     private final Supplier<List<X509Certificate>> trusted;

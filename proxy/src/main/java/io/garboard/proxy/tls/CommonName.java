@@ -29,11 +29,7 @@ public final class CommonName {
         }
     }
 
-    /**
-     * The common name of a certificate; null if there is none.
-     *
-     * @throws CertificateException if its subject cannot be read
-     */
+    /** Returns the common name of a certificate, or null if there is none. */
     static @Nullable String of(X509Certificate certificate) throws CertificateException {
         try {
             String name = null;

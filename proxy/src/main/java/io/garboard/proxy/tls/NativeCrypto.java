@@ -16,7 +16,10 @@ import org.jspecify.annotations.Nullable;
 public final class NativeCrypto {
     private static final String NAME = "GarboardNative";
 
-    /** Omits PKCS #1 v1.5, which signs most certificates: it is cheap to verify, and the JDK accepts more encodings. */
+    /**
+     * The algorithms that AWS-LC takes over. PKCS #1 v1.5, which signs most certificates, is omitted: it is cheap to
+     * verify, and the JDK accepts more encodings.
+     */
     private static final Set<String> SERVICES = Set.of(
             "CIPHER.AES/GCM/NOPADDING",
             "SIGNATURE.RSASSA-PSS",

@@ -16,11 +16,7 @@ public final class PeerTls {
     private final ReloadingTls server;
     private final ReloadingTls client;
 
-    /**
-     * Loads the TLS files.
-     *
-     * @throws IOException if a file cannot be read or used; the message names it
-     */
+    /** Loads the TLS files. If one cannot be read or used, the exception's message names it. */
     public PeerTls(PeerTlsConfig config) throws IOException {
         this.config = config;
         // As in etcd, the allowed names apply to both incoming and outgoing connections.

@@ -40,7 +40,7 @@ public record PeerTlsConfig(
         }
     }
 
-    /** Returns whether callers are verified against a CA, so that a certificate proves the right to be a member. */
+    /** Returns whether connecting peers are verified against a CA, so that a certificate authorizes a member. */
     public boolean trustsCallers() {
         return verifyServers && server.trustedCaFile() != null;
     }

@@ -198,7 +198,10 @@ public final class PemFile {
         return blocks(typeSuffix, false);
     }
 
-    /** Fails if a PEM block has no END line: a half-written chain or CRL must not replace a complete one. */
+    /**
+     * Decodes the PEM blocks whose type has the suffix. Fails if one has no END line, because a half-written chain or
+     * CRL must not replace a complete one.
+     */
     private List<byte[]> blocks(String typeSuffix, boolean strict) throws IOException {
         // Removing the NUL bytes makes UTF-16 files readable, which PowerShell writes.
         String text = new String(content, StandardCharsets.ISO_8859_1).replace("\0", "");
@@ -244,7 +247,7 @@ public final class PemFile {
         return false;
     }
 
-    /** The JDK reads PKCS #1, kubeadm's default, only from a key that claims this format. */
+    /** Wraps a PKCS #1 key, kubeadm's default. The JDK parses PKCS #1 only from a key that reports this format. */
     private static final class Pkcs1Key implements PrivateKey {
         private final byte[] encoded;
 

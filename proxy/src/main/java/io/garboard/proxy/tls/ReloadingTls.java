@@ -50,11 +50,7 @@ public final class ReloadingTls implements TlsProvider {
     private final WatchedFiles<List<X509Certificate>> trusted;
     private final WatchedFiles<Set<BigInteger>> revoked;
 
-    /**
-     * Loads the TLS files of a listener.
-     *
-     * @throws IOException if a file cannot be read or used; the message names it
-     */
+    /** Loads a listener's TLS files. If one cannot be read or used, the exception's message names it. */
     public ReloadingTls(TlsConfig config) throws IOException {
         this(config, config.allowed(), true, InstantSource.system());
     }

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 public final class TlsEngine {
     private static final String ENGINE = "com.linecorp.armeria.tlsEngineType";
 
-    /** A session timeout that disables resumption: the JDK discards TLS 1.3 tickets if it exceeds a week. */
+    /** A session timeout that disables TLS 1.3 resumption: the JDK discards tickets if the timeout exceeds a week. */
     private static final long NO_TICKETS_SECONDS = Duration.ofDays(8).toSeconds();
 
     private TlsEngine() {}
@@ -65,7 +65,7 @@ public final class TlsEngine {
                         "openssl".equalsIgnoreCase(System.getProperty(ENGINE)) ? SslProvider.OPENSSL : SslProvider.JDK);
     }
 
-    /** Disables session resumption, so that every outgoing connection verifies the server. */
+    /** Configures a client context, without TLS 1.3 session resumption, which would skip verifying the server. */
     static SslContextBuilder client(SslContextBuilder context, TlsConfig config, @Nullable TlsKeyPair pair) {
         return common(context, config, pair).sslProvider(SslProvider.JDK).sessionTimeout(NO_TICKETS_SECONDS);
     }

@@ -13,11 +13,7 @@ public enum TlsVersion {
         this.jdkName = jdkName;
     }
 
-    /**
-     * Reads a flag's value.
-     *
-     * @throws IllegalArgumentException for anything but {@code TLS1.2} and {@code TLS1.3}
-     */
+    /** Parses {@code TLS1.2} or {@code TLS1.3}, and throws {@link IllegalArgumentException} for anything else. */
     public static TlsVersion parse(String value) {
         for (TlsVersion version : values()) {
             if (version.flagValue.equals(value)) {

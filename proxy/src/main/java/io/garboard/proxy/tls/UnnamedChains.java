@@ -17,7 +17,10 @@ import java.util.regex.Pattern;
  */
 final class UnnamedChains {
 
-    /** Key usage, SAN, basic constraints, name constraints, CRL distribution points, policies, extended key usage. */
+    /**
+     * The extensions that may be marked critical: key usage, SAN, basic constraints, name constraints, CRL distribution
+     * points, policies and extended key usage.
+     */
     private static final Set<String> KNOWN_EXTENSIONS =
             Set.of("2.5.29.15", "2.5.29.17", "2.5.29.19", "2.5.29.30", "2.5.29.31", "2.5.29.32", "2.5.29.37");
 
@@ -28,7 +31,10 @@ final class UnnamedChains {
 
     private UnnamedChains() {}
 
-    /** Searches breadth first, so each certificate is visited once, with the fewest intermediates below it. */
+    /**
+     * Returns whether the chain's first certificate has a valid path to the CA. The search is breadth first, so each
+     * certificate is visited once, with the fewest intermediates below it.
+     */
     static boolean reaches(X509Certificate ca, List<X509Certificate> chain, Usage usage, Instant now) {
         X509Certificate leaf = chain.get(0);
         List<X509Certificate> unused = new ArrayList<>(chain.subList(1, chain.size()));

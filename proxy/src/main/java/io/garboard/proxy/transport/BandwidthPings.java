@@ -20,10 +20,10 @@ final class BandwidthPings {
 
     static final long PAYLOAD = 0x02041010090e0707L;
 
-    /** The first pings are not delayed, because grpc-go averages its first RTT samples but soon forgets later ones. */
+    /** How many initial pings are acknowledged at once, because grpc-go averages its first RTT samples. */
     static final int PROMPT_ACKS = 10;
 
-    /** An acknowledgement is not delayed once this many bytes are sent: a quarter of the client's initial window. */
+    /** Sending this many bytes since a ping ends the delay of its ACK. A quarter of the client's initial window. */
     static final int BUSY_BYTES = 16 << 10;
 
     static final long DELAY_MILLIS = 200;

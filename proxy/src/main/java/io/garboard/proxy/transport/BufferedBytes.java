@@ -112,7 +112,7 @@ final class BufferedBytes {
             this.maxBytes = maxBytes;
         }
 
-        /** Tries to reserve memory. On failure the connection stays queued, and is woken when it should retry. */
+        /** Tries to reserve memory. On failure the connection is queued, and is woken when it should retry. */
         synchronized boolean tryTake(ClientConnection connection, long bytes) {
             waiting.add(connection);
             if (!waiting.iterator().next().equals(connection) || (takenBytes > 0 && takenBytes + bytes > maxBytes)) {

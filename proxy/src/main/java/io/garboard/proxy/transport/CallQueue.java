@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Limits the concurrent requests of one connection, and queues the rest in order. Confined to the event loop. */
 public final class CallQueue {
-    /** Keeps one connection from filling the member's queues, which hold some 10,000 requests for all clients. */
+    /** The limit on a connection's running requests, so it cannot fill the server's shared queues of about 10,000. */
     private static final int MAX_RUNNING = 1_000;
 
     private static final long MAX_RUNNING_BYTES = 16 << 20;

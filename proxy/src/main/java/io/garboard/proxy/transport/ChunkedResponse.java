@@ -21,7 +21,6 @@ public final class ChunkedResponse {
 
     private boolean begun;
 
-    /** @param onChunkConsumed called whenever Armeria has consumed a chunk */
     public ChunkedResponse(ClientConnection connection, Runnable onChunkConsumed) {
         this.connection = connection;
         this.onChunkConsumed = onChunkConsumed;

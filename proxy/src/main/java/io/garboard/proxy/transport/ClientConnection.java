@@ -16,9 +16,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client's identity and the memory held for its connection: partial and queued requests, and unsent responses. A client over its
- * limit waits without delaying others. Confined to the event loop, except for {@link #isFree}, {@link #responseCreated} and
- * {@link #advanceLater}.
+ * A client's identity and the memory held for its connection: partial and queued requests, and unsent responses. A
+ * client over its limit waits without delaying others. A read is "long" if it may return more than a few dozen rows.
+ * Confined to the event loop, except for {@link #isFree}, {@link #responseCreated} and {@link #advanceLater}.
  */
 public final class ClientConnection implements ResponseRoom {
 
@@ -26,12 +26,12 @@ public final class ClientConnection implements ResponseRoom {
 
     private static final AttributeKey<ClientConnection> KEY = AttributeKey.valueOf(ClientConnection.class, "client");
 
-    /** A connection that buffers less than this may still send requests and short reads at the global limit. */
+    /** A connection that buffers less than this may still queue requests and run small reads at the global limit. */
     private static final long LOW_WATER_BYTES = 64 << 10;
 
     private static final long SOCKET_BACKLOG_BYTES = 256 << 10;
 
-    /** Smaller responses are not counted: even 10,000 of them take too little memory to justify the cost. */
+    /** Smaller responses are not counted while they wait for the event loop: even 10,000 take little memory. */
     private static final long SMALL_RESPONSE_BYTES = 4096;
 
     private final Executor eventLoop;
@@ -65,8 +65,8 @@ public final class ClientConnection implements ResponseRoom {
     /** Responses waiting for the client's flow-control window. Written by the event loop. */
     private volatile long unsentBytes;
     /**
-     * The largest buffered response. Short reads do not count it against the limit, so that one large response cannot
-     * delay lease renewals on the same connection. Written by the event loop.
+     * The size of the largest response since the buffers last drained. Reads of few rows do not count it against the
+     * limit, so that one large response cannot delay lease renewals on the same connection. Written by the event loop.
      */
     private volatile long largestResponseBytes;
     // The amounts last reported to the global totals.
@@ -128,11 +128,7 @@ public final class ClientConnection implements ResponseRoom {
         return socketQueueBytes(channel) > SOCKET_BACKLOG_BYTES;
     }
 
-    /**
-     * The connection attached to a channel.
-     *
-     * @param identity called once per connection
-     */
+    /** Returns the channel's connection. The first call obtains the client's identity from {@code identity}. */
     public static ClientConnection of(Channel channel, Supplier<Caller> identity) {
         ClientConnection connection = channel.attr(KEY).get();
         if (connection == null) {
@@ -188,9 +184,8 @@ public final class ClientConnection implements ResponseRoom {
     }
 
     /**
-     * Charges request bytes to this connection.
-     *
-     * @return false, with nothing charged, if the connection's or the global limit would be exceeded
+     * Charges request bytes to this connection. Returns false, and charges nothing, if they exceed its limit, or if the
+     * global limit is reached and the connection would hold more than {@link #LOW_WATER_BYTES}.
      */
     public boolean hold(long moreBytes) {
         long sum = requestBytes + moreBytes;
@@ -231,7 +226,7 @@ public final class ClientConnection implements ResponseRoom {
         readAheadBytes -= chunkBytes;
     }
 
-    /** Returns whether the unsent bytes of paused streams make reads wait. Other responses drain by themselves. */
+    /** Returns whether streams that the client has stopped reading hold so many bytes that new reads must wait. */
     boolean areReadsHeldUpBy(long pausedBytes) {
         return globalBuffers.isFullOfResponses()
                 ? pausedBytes >= maxBytes / 4
@@ -273,7 +268,7 @@ public final class ClientConnection implements ResponseRoom {
                 && (!globalBuffers.isFullOfResponses() || (!isLong && waitingBytes < LOW_WATER_BYTES)));
     }
 
-    /** Returns the buffered response bytes that count against a new read. Short reads ignore the largest response. */
+    /** Returns the buffered response bytes, excluding the largest response unless the new read may return many rows. */
     private long waitingBytes(boolean isLong) {
         return createdBytes.get() + unsentBytes + socketQueueBytes(channel) - (isLong ? 0 : largestResponseBytes);
     }
@@ -295,9 +290,10 @@ public final class ClientConnection implements ResponseRoom {
     }
 
     /**
-     * Whether a finished response may be buffered until it is sent. Reads are admitted before their size is known, on
-     * many connections at once. Up to 1,000 writes may start before the first responds, and each may return rows, so
-     * writes get twice the limit of reads.
+     * Returns whether a finished response may be buffered until it is sent. This check is needed because requests are
+     * admitted before their response size is known. A large response is refused at twice the global limit. A write's
+     * response is also refused at twice the connection's limit, since 1,000 writes that return rows may run at once.
+     * Tiny responses are always kept.
      */
     public boolean mayKeep(long responseBytes, boolean ofWrite) {
         if (responseBytes < SMALL_RESPONSE_BYTES) {
@@ -338,7 +334,7 @@ public final class ClientConnection implements ResponseRoom {
         return !calls.isEmpty() || !waitingReads.isEmpty() || uploads.isAnyWaiting();
     }
 
-    /** Updates the global total in large steps, because all threads contend for it. */
+    /** Reports this connection's buffered bytes to the global totals, in large steps to reduce contention. */
     void report() {
         long responses = responseBytes();
         if (isWorthReporting(responses, reportedResponseBytes)) {

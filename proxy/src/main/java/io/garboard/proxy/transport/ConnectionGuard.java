@@ -199,7 +199,7 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
     }
 
     /**
-     * Returns whether the connection may be evicted: it is not established yet, or unused. Established connections with
+     * Returns whether the connection may be evicted: it has not spoken HTTP yet, or is unused. Unused connections with
      * a client certificate are exempt, and so are those of gRPC clients, which would only reconnect in a storm.
      */
     boolean isIdle() {
@@ -321,7 +321,7 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
         }
         reader.close();
         super.channelInactive(ctx);
-        // closed() starts all waiting reads, so it must not run until their calls have ended.
+        // ClientConnection.closed() starts all waiting reads, so it must not run until their calls have ended.
         if (http1Requests == 0) {
             client.closed();
         } else {

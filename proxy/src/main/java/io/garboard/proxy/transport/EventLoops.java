@@ -106,7 +106,7 @@ public final class EventLoops {
         }
     }
 
-    /** Returns null if Armeria is configured for a transport other than epoll or NIO. */
+    /** Returns the I/O handler factory for Armeria's transport, or null if that is neither epoll nor NIO. */
     private static @Nullable IoHandlerFactory handlers() {
         return switch (Flags.transportType()) {
             case EPOLL -> EpollIoHandler.newFactory();

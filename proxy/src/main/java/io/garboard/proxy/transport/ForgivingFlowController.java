@@ -50,7 +50,7 @@ final class ForgivingFlowController implements Http2RemoteFlowController {
         delegate.addFlowControlled(stream, added);
     }
 
-    /** Increments the blocked count of each tracked payload whose stream window is empty. Call once per stall check. */
+    /** Counts one more blocked stall check for each tracked payload whose stream has no flow-control window left. */
     void countBlocked() {
         held.forEach(each -> each.blockedChecks += windowSize(each.stream) <= 0 ? 1 : 0);
     }

@@ -29,7 +29,7 @@ public final class OpenConnections {
     /** Headroom in Armeria's own connection limit, for evicted connections that are still closing. */
     private static final int CLOSING_HEADROOM = 64;
 
-    /** Finding idle connections takes a full scan, so up to 1/16 of all connections are evicted at once. */
+    /** One eviction closes up to 1/16 of all connections, because finding the idle ones takes a full scan. */
     private static final int EVICTION_DIVISOR = 16;
 
     private static final long POLL_MILLIS = 10;
@@ -84,8 +84,8 @@ public final class OpenConnections {
     }
 
     /**
-     * Returns the bytes to charge to the heap budget. With an explicit connection limit the charge for connections is
-     * capped, so that they may keep new keys from being created, but leave room for watchers and updates.
+     * Returns the bytes to charge to the heap budget. If the operator has set the connection limit, the charge for
+     * connections is capped: it can cause new keys to be refused, but not new watchers or updates.
      */
     private long chargedBytes() {
         long bytes = open.size() * CONNECTION_BYTES;
@@ -142,15 +142,18 @@ public final class OpenConnections {
         }
     }
 
-    /** A few connections are exempt from the heap budget, so that streams and watchers cannot lock out all clients. */
+    /**
+     * Returns whether there are too many connections. The heap budget counts only if the operator has set no limit, and
+     * a few connections are exempt from it, so that streams and watchers cannot lock out all clients.
+     */
     private boolean isOverLimit() {
         return open.size() > limits.maxConnections()
                 || (!limits.explicit() && open.size() > HEAP_EXEMPT_CONNECTIONS && !heap.admitsClient());
     }
 
     /**
-     * Returns whether the connection may use the heap's reserve. Only a host with few connections to that port may, so
-     * that an operator can still connect.
+     * Returns whether the new connection may slightly exceed the heap budget for connections. This requires that its
+     * host has few connections to that port, and lets an operator connect to a full member.
      */
     private boolean mayUseReserve(ConnectionGuard newest) {
         return open.size() <= limits.maxConnections()
@@ -228,7 +231,7 @@ public final class OpenConnections {
         logDrops();
     }
 
-    /** Stops listening and sends GOAWAY. A reverse proxy retries a write elsewhere only if it cannot connect. */
+    /** Stops listening, so that reverse proxies send their writes to another member, and then sends GOAWAY. */
     public void goAway() {
         listeningSockets.forEach(socket -> socket.close().awaitUninterruptibly(1, TimeUnit.SECONDS));
         stoppingNanos = System.nanoTime();

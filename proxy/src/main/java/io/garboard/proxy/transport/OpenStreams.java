@@ -17,7 +17,7 @@ import java.util.List;
  */
 final class OpenStreams extends Http2ConnectionAdapter {
 
-    /** The global stream count is updated in steps of this size. This many streams are exempt from the global limit. */
+    /** A connection may open this many streams despite the global limit. Also the step for reporting its count. */
     private static final int FEW_STREAMS = 64;
 
     private static final int CLOSE_BATCH_SIZE = 64;
@@ -96,11 +96,7 @@ final class OpenStreams extends Http2ConnectionAdapter {
         return sum[0];
     }
 
-    /**
-     * Closes a batch of streams, as if the client had cancelled them.
-     *
-     * @return true if no stream was left to close
-     */
+    /** Closes a batch of streams, as if the client had cancelled them. Returns true if none was left to close. */
     boolean closeBatch() throws Http2Exception {
         List<Http2Stream> streams = new ArrayList<>(CLOSE_BATCH_SIZE);
         connection.forEachActiveStream(stream -> {
@@ -113,7 +109,7 @@ final class OpenStreams extends Http2ConnectionAdapter {
         return streams.isEmpty();
     }
 
-    /** Resets the stream, and frees its unsent data at once. etcd's client resumes a watch after this error code. */
+    /** Resets the stream with INTERNAL_ERROR, after which etcd's client resumes a watch, and frees its unsent data. */
     void reset(Http2Stream stream) {
         var unused = http2.resetStream(ctx, stream.id(), Http2Error.INTERNAL_ERROR.code(), ctx.newPromise());
         try {

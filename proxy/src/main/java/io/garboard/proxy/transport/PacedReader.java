@@ -13,7 +13,7 @@ import java.util.concurrent.TimeUnit;
  */
 final class PacedReader {
 
-    /** The delay between reads of a backlogged connection, which limits it to several hundred requests a second. */
+    /** The delay between reads from a client that is over its limits. It allows several hundred requests a second. */
     private static final long BACKLOG_DELAY_MILLIS = 10;
 
     private final Channel channel;
@@ -31,7 +31,7 @@ final class PacedReader {
         this.scheduler = scheduler;
     }
 
-    /** Takes ownership of {@code bytes}. */
+    /** Passes {@code bytes} down the pipeline, now or in later portions, and takes ownership of them. */
     void read(ChannelHandlerContext ctx, ByteBuf bytes) {
         if (!unread.isEmpty()) {
             unread.add(bytes);
@@ -86,7 +86,10 @@ final class PacedReader {
         }
     }
 
-    /** Schedules the next read. A backlogged client is only slowed, since it may send a cancel or a window update. */
+    /**
+     * Schedules the next read. A client over its limits is slowed down but not stopped, since it may still send a
+     * cancellation or a window update.
+     */
     private void readLater(ChannelHandlerContext ctx) {
         if (client.isBacklogged()) {
             var unused =

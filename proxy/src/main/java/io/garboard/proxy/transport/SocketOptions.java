@@ -29,7 +29,7 @@ public final class SocketOptions {
                 true);
     }
 
-    /** Enables TCP keepalive on one connection. A server option would log a warning per Unix socket connection. */
+    /** Enables TCP keepalive on one connection. Setting it server-wide would log warnings for Unix sockets. */
     static void keepAlive(Channel channel) {
         if (!(channel instanceof SocketChannel)) {
             return;

@@ -21,7 +21,8 @@ final class StallMonitor {
     /** A client with data outstanding is stalled if it transfers fewer bytes than this between two checks. */
     static final int STALLED_BYTES = 64 << 10;
 
-    // Checks run every second, and the first only notices pending data, so these mean two and seven full seconds.
+    // How many consecutive checks must find a client stalled before its calls are ended, or its connection is closed.
+    // Checks run every second, and the first only notices pending data, so these mean two and seven seconds.
     private static final int CHECKS_TO_RESET = 3;
     private static final int CHECKS_TO_CLOSE = 8;
 
@@ -65,7 +66,10 @@ final class StallMonitor {
         receivedBytes += bytes;
     }
 
-    /** Call about once a second. Time in which the server has paused reading does not count against the client. */
+    /**
+     * Checks whether the client has stalled, and reclaims its memory if needed. Call about once a second. Time in which
+     * the server has paused reading counts against the client only if responses pile up at its socket.
+     */
     void check(long nowNanos, boolean stopping) {
         // Skip the checks that piled up while the event loop was blocked.
         if (nowNanos - checkedNanos < CHECK_NANOS_MIN) {

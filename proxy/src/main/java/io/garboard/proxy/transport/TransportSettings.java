@@ -9,8 +9,8 @@ import java.time.Duration;
 public final class TransportSettings {
 
     /**
-     * Far larger than a stream's window, so that many slow streams do not block a connection, and because Armeria does
-     * not return the flow-control credit for data that arrives on a cancelled stream.
+     * The connection's flow-control window. It is far larger than a stream's, so that many slow streams do not exhaust
+     * it, and because Armeria does not return the credit for data that arrives on a cancelled stream.
      */
     private static final int CONNECTION_WINDOW_BYTES = 1 << 26;
 

@@ -24,10 +24,10 @@ public final class Uploads {
     /** The initial flow-control window of a stream. A larger request takes a second round trip. */
     public static final int WINDOW_BYTES = 128 << 10;
 
-    /** A sender that fills its window in this time counts as fast: its largest request takes about a second. */
+    /** A client that fills a stream's window in this time counts as fast: a maximal request takes about a second. */
     private static final long FAST_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    /** Below the byte limit of {@link CallQueue}, so that small requests do not queue behind large ones. */
+    /** Caps a connection's admitted large requests below {@link CallQueue}'s limit, to leave room for small ones. */
     private static final long ADMITTED_BYTES_MAX = 12 << 20;
 
     private final ClientConnection connection;
@@ -132,8 +132,8 @@ public final class Uploads {
     }
 
     /**
-     * Returns whether this client is still sending an admitted request, while other connections wait for memory and
-     * none has received any since the previous call. As long as the others make progress, a slow client does no harm.
+     * Returns whether this client is still sending an admitted request, while other connections wait for the main
+     * upload budget, which has granted nothing since the previous call. Otherwise a slow client does no harm.
      */
     boolean keepsOthersWaiting() {
         long before = admissionsSeen;

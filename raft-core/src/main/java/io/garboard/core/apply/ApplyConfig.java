@@ -3,9 +3,9 @@ package io.garboard.core.apply;
 import java.time.Duration;
 
 /**
- * How often the apply loop commits rows and deletes compacted ones, between batches.
+ * Configures the apply loop's work between batches: backend commits, compaction, and saving the key index.
  *
- * @param commitInterval the longest that pending rows wait for a backend commit ({@code --backend-batch-interval})
+ * @param commitInterval how long pending rows wait before a backend commit is due ({@code --backend-batch-interval})
  * @param commitsEarly whether metadata and larger batches are committed sooner; false if the flag sets the interval
  * @param compactionRows the number of rows that one compaction step examines ({@code --compaction-batch-limit})
  * @param compactionPause the pause between two compaction steps ({@code --compaction-sleep-interval})
@@ -18,7 +18,7 @@ public record ApplyConfig(
         Duration compactionPause,
         int checkpointRows) {
 
-    /** Compacts at etcd's pace. Checkpoints the key index when new rows would add about 0.5 s to startup. */
+    /** The defaults: compact at etcd's pace, and save the key index when new rows would add about 0.5 s to startup. */
     public static final ApplyConfig DEFAULT =
             new ApplyConfig(Duration.ofSeconds(5), true, 1000, Duration.ofMillis(10), 100_000);
 

@@ -6,15 +6,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Decides when pending rows are committed to the backend. The WAL already holds them, and each commit rewrites the top of the
- * backend's trees, so commits are rare. Rows are committed:
+ * Decides when pending rows are committed to the backend. The WAL already holds them, and each commit rewrites the top
+ * of the backend's trees, so commits are rare. A full batch of rows is submitted at once. Otherwise a commit starts,
+ * provided that the previous one has finished:
  *
  * <ul>
- *   <li>at once, when the live batch is full;
- *   <li>when the oldest has waited for the commit interval;
+ *   <li>when the oldest row has waited for the commit interval;
  *   <li>within 100 ms, when a reader of the backend has requested it;
- *   <li>within 100 ms, with {@link ApplyConfig#commitsEarly}, when they reach {@link #EARLY_BYTES} or include metadata.
- *       Startup reads the members and the encryption state from the backend before it replays the WAL.
+ *   <li>within 100 ms, with {@link ApplyConfig#commitsEarly}, when the rows reach {@link #EARLY_BYTES} or include
+ *       metadata. Startup reads the members and the encryption state from the backend before it replays the WAL.
  * </ul>
  *
  * <p>Confined to the apply loop.

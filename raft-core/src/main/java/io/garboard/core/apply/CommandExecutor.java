@@ -40,8 +40,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Executes commands one at a time against the replicated stores. Confined to the apply loop.
  *
- * <p>A command's result, whether a response or an error, depends only on the state and the command, so every member
- * computes the same result.
+ * <p>A command's effect on the state depends only on that state and the log entry, so it is the same on every member.
+ * The response may differ, because the reads that only it needs are limited by a local memory budget.
  */
 final class CommandExecutor {
 
@@ -114,7 +114,8 @@ final class CommandExecutor {
             case CLUSTER_VERSION -> {
                 ClusterVersion agreed = command.getClusterVersion();
                 if (members.commandFormat() < CommandFormat.THIRD && agreed.getCommandFormat() >= CommandFormat.THIRD) {
-                    // This log has no backup marks yet, so a stored lineage was restored, possibly by an older release.
+                    // Backups could not be recorded before this command format. Any stored record of backups therefore
+                    // came from a restore, which an older release may not have flagged.
                     lineage.markRestored();
                 }
                 members.agree(agreed.getVersion(), agreed.getCommandFormat());

@@ -16,7 +16,6 @@ public final class Headers implements LongFunction<ResponseHeader> {
                 .build();
     }
 
-    /** Sets the Raft term that later headers carry. */
     public void term(long newTerm) {
         term = newTerm;
     }

@@ -48,7 +48,7 @@ public final class PendingChange implements Proposal {
         members = membersNow;
     }
 
-    /** Passes the outcome to the callback. Called once, after {@link #applied} and after the batch is published. */
+    /** Passes the outcome to the callback. Called once, after {@link #applied}, when readers can see the change. */
     void complete() {
         if (refusal == null) {
             callback.succeed(members);

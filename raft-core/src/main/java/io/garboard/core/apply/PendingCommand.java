@@ -85,7 +85,7 @@ public final class PendingCommand implements Proposal {
         releaseResponse = release;
     }
 
-    /** Passes the result to the callback. Called once, after {@link #executed} and after the batch is published. */
+    /** Passes the result to the callback. Called once, after {@link #executed}, when readers can see the write. */
     void complete() {
         if (result == null) {
             throw new IllegalStateException("a command was completed before it was executed");

@@ -55,7 +55,7 @@ public final class ReplicatedState implements StateMachine {
 
     private static final Logger LOG = LoggerFactory.getLogger(ReplicatedState.class);
 
-    /** Above protobuf's limit of 100 levels: a request may use all of them, and the log wraps it in more. */
+    /** The nesting limit for decoding a command, which wraps a request that may use all of protobuf's 100 levels. */
     private static final int NESTED_MESSAGES_MAX = 200;
 
     /** How often to recheck a full write buffer while waiting for the backend to commit. */

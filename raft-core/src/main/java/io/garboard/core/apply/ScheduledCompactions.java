@@ -10,9 +10,9 @@ import java.util.List;
 import java.util.function.LongSupplier;
 
 /**
- * Deletes the rows of scheduled compactions. The steps are paced, even while the apply loop is busy, because each gives
- * the backend deletions that later writes must wait behind. The caller of a physical compaction gets its response when
- * the last row is deleted and the deletions are committed.
+ * Deletes the rows of scheduled compactions, in steps. It pauses between steps, because later writes must wait until
+ * the backend has committed each step's deletions. The caller of a physical compaction gets its response when the last
+ * row is deleted and the deletions are committed.
  *
  * <p>Confined to the apply loop.
  */
@@ -77,7 +77,7 @@ final class ScheduledCompactions {
         }
         boolean more = timedStep();
         if (more) {
-            // Commit now: a whole interval's deletions can dirty 50 MiB, and WAL fsyncs would queue behind them.
+            // Commit early: deletions that pile up until the regular commit can dirty 50 MiB, and delay WAL fsyncs.
             storage.rotateIfIdle();
         }
         nextStepNanos = nanoClock.getAsLong() + intervalNanos;

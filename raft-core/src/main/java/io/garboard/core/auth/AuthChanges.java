@@ -21,8 +21,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Applies changes to users and roles, as pure functions that return the next state or an error. A change without effect
- * returns the state it was given.
+ * Applies changes to users and roles, as pure functions that return the next state or an error. Enabling or disabling
+ * auth a second time, or granting a role that the user already has, returns the given state itself.
  *
  * <p>Source: etcd's {@code server/auth/store.go}.
  */

@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
  * Identifies a request's caller and checks its permissions, by the users and roles that this member has applied.
  * Thread-safe.
  *
- * <p>Writes are instead checked when they are applied, against the {@link AuthInfo} in the command. So all members
- * reach the same result, and a revoked permission no longer counts for any write that is later in the log.
+ * <p>Writes to keys are instead checked when they are applied, against the {@link AuthInfo} in the command. So all
+ * members reach the same result, and a revoked permission no longer counts for any write that is later in the log.
  */
 public final class Authorization implements WatchPermissions {
 
@@ -132,7 +132,6 @@ public final class Authorization implements WatchPermissions {
         return store.state().refusesRead(caller, range) == null;
     }
 
-    /** A read operation that runs on the calling thread. */
     @FunctionalInterface
     public interface Read<T, E extends Exception> {
         Result<T> execute() throws E;

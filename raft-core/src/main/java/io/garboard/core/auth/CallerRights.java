@@ -85,7 +85,6 @@ public record CallerRights(AuthState state, AuthInfo caller, Lessor leases) {
         return state.refusesAdministration(caller);
     }
 
-    /** Checks only that the caller is authenticated. */
     public @Nullable EtcdError authenticated() {
         return caller.revision() == 0 ? EtcdError.USER_EMPTY : null;
     }
@@ -100,7 +99,6 @@ public record CallerRights(AuthState state, AuthInfo caller, Lessor leases) {
         return state.refusesRead(caller, key -> leases.keyFrom(leaseId, key));
     }
 
-    /** Checks read permission on each of the keys. */
     public @Nullable EtcdError read(List<ByteString> keys) {
         for (ByteString key : keys) {
             EtcdError error = read(key, ByteString.EMPTY);

@@ -58,7 +58,6 @@ public final class SimpleTokens {
         }
     }
 
-    /** Formats the token that is sent to the client. */
     public static String token(String letters, long index) {
         return letters + DOT + index;
     }
@@ -82,7 +81,7 @@ public final class SimpleTokens {
     }
 
     void add(String user, ByteString hash, long index) {
-        // Each login brings its own copy of the name, which can be as long as a request.
+        // Intern the user name, or each session would retain its own copy, which can be as large as a request.
         sessions.put(hash, new Session(user.intern(), index, nanoClock.getAsLong()));
     }
 

@@ -48,8 +48,9 @@ final class ChangeFiles {
     }
 
     /**
-     * Detects the unmarked change files of releases 682fa369 and e2e8ca05. A snapshot has a row for every revision
-     * after its last compaction, whereas a change file has no rows up to that compaction, and may start later.
+     * Detects an incremental backup from releases 682fa369 and e2e8ca05, which wrote no marker, by its missing rows. A
+     * full snapshot has a row for every revision after its last compaction. An incremental backup has no rows up to
+     * that compaction, and may start later.
      */
     private static boolean lacksRows(SavedState state) throws IOException {
         long compacted = Math.max(
@@ -72,8 +73,8 @@ final class ChangeFiles {
         } catch (StopScanException e) {
             return first[0] > compacted + 1;
         }
-        // No row at or before the compaction revision exists. Garboard keeps that revision's row, but older etcd does
-        // not, so require further evidence of a change file.
+        // The file has no row at or before the compaction revision. That is also possible in a full snapshot from an
+        // older etcd, so require further evidence that this is an incremental backup.
         return compacted > 1 && (changesOlderKey[0] || state.lineage().getTimelinesCount() > 0);
     }
 

@@ -46,13 +46,13 @@ final class ClientSnapshot implements SnapshotStream {
     private static final int CHUNK_BYTES = 32 * BoltWriter.PAGE_BYTES;
     private static final int CHUNKS_MAX = 16;
     private static final int ROWS_PER_STEP = 8;
-    /** Limits one turn on the worker to about a millisecond, so that other tasks get to run. */
+    /** The most copy steps in one task on the worker: about a millisecond's worth, so that other tasks get to run. */
     private static final int STEPS_PER_TURN = 128;
 
     private static final int TURN_BYTES = 4 * CHUNK_BYTES;
     /**
-     * The pause between turns, per log entry applied since the last turn. Under load, an entry holds about a
-     * millisecond of writes. Occasional writes are not slowed by a snapshot, and cause few pauses.
+     * The pause before the next read task, per log entry applied since the previous one. This makes the snapshot yield
+     * to heavy write load, where an entry holds about a millisecond of writes. Occasional writes cause few pauses.
      */
     private static final long PAUSE_NANOS_PER_ENTRY = TimeUnit.MILLISECONDS.toNanos(1);
 
@@ -163,7 +163,7 @@ final class ClientSnapshot implements SnapshotStream {
         end(null);
     }
 
-    /** Closes the stream. If {@code why} is not null and reading is unfinished, fails the client with it. */
+    /** Closes the stream. If {@code why} is not null, reports it to a client that has not yet taken all chunks. */
     void end(@Nullable EtcdError why) {
         boolean notifyClient;
         synchronized (this) {
@@ -182,7 +182,7 @@ final class ClientSnapshot implements SnapshotStream {
 
     // ---- on the worker ----
 
-    /** Schedules the next turn if the queue has room, with a delay if entries were applied since the last one. */
+    /** Schedules a read task if the queue is at most half full, with a delay if entries were applied meanwhile. */
     private void scheduleRead() {
         long index = appliedIndex.getAsLong();
         long pauseNanos;
@@ -317,7 +317,7 @@ final class ClientSnapshot implements SnapshotStream {
         return closed;
     }
 
-    /** Reads for one turn. Returns false if the queue is full, everything is read, or the stream is closed. */
+    /** Copies a limited number of rows. Returns false if the queue is full, all is read, or the stream is closed. */
     private boolean readOneTurn(Reading now) throws StorageException, IOException {
         long endBytes = now.rows.copiedBytes() + TURN_BYTES;
         for (int i = 0; i < STEPS_PER_TURN && now.rows.copiedBytes() < endBytes && !isClosed(); i++) {

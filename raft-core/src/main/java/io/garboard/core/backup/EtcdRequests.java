@@ -38,7 +38,7 @@ final class EtcdRequests {
 
     private static final int HEADER = 100;
 
-    /** The field of a wrapped v2 request, and the method field of a bare one, which etcd 3.4 and 3.5 log at start. */
+    /** The field that identifies a v2 request, bare or in an InternalRaftRequest. etcd 3.4 and 3.5 log one at start. */
     private static final int V2 = 2;
 
     /** Fields to skip: id, header, reads, logins, and the versions and attributes that the new cluster sets itself. */

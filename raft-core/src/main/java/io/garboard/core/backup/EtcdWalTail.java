@@ -36,10 +36,10 @@ final class EtcdWalTail {
     private static final int LEASE_GRANT = 8;
     private static final int LEASE_REVOKE = 9;
 
-    /** The field of a wrapped v2 request, and the method field of a bare one, which etcd 3.4 logs at each start. */
+    /** The field that identifies a v2 request, bare or in an InternalRaftRequest. etcd 3.4 logs one at each start. */
     private static final int V2 = 2;
 
-    /** Request fields whose loss loses no data: id, header, reads, logins, compactions, alarms, lease checkpoints. */
+    /** The request fields that are safe to drop: id, header, reads, logins, compactions, alarms, lease checkpoints. */
     private static final Set<Integer> HARMLESS = Set.of(1, 100, 3, 1012, 1013, 1102, 1106, 1107, 1202, 7, 10, 11);
 
     /** Limits the transactions to examine, which bounds the memory and the work per database row. */
@@ -107,12 +107,12 @@ final class EtcdWalTail {
         if (leaseExists.entrySet().stream().anyMatch(lease -> lease.getValue() != leases.contains(lease.getKey()))) {
             return false;
         }
-        // As long as no transaction changes a key, each one ran against the state that the database has.
+        // Evaluating all transactions against the database is valid up to the first one that changes a key.
         Map<ByteString, KeyValue> live = txns.isEmpty() ? Map.of() : mentionedKeys(database);
         return txns.stream().noneMatch(txn -> mayChange(txn, live));
     }
 
-    /** Returns the live keys that the transactions compare (with their rows) or may delete (with empty rows). */
+    /** Returns the existing keys that the transactions compare or may delete. Only compared keys map to real rows. */
     private Map<ByteString, KeyValue> mentionedKeys(BoltFile database) throws IOException {
         Set<ByteString> compared = new HashSet<>();
         Set<KeyRange> deleted = new HashSet<>();

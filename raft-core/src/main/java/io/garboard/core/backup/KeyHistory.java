@@ -17,7 +17,7 @@ public final class KeyHistory {
 
     private KeyHistory() {}
 
-    /** The key's rows that have a value, oldest first. Reads the whole key table. */
+    /** Returns the key's versions that have a non-empty value, oldest first. Reads the whole key table. */
     public static List<KeyValue> read(SavedState snapshot, ByteString key) throws IOException {
         List<KeyValue> rows = new ArrayList<>();
         snapshot.database().read(Tables.KEY.name(), (revision, encoded) -> {

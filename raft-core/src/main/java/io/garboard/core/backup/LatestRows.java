@@ -135,7 +135,7 @@ public final class LatestRows implements KeptRows, Closeable {
         return table.get(at) == 0 ? null : Revision.key(table.get(at + 2), table.get(at + 3));
     }
 
-    /** Records a key's next row. Returns the key of the row that it supersedes, or null if the key was not live. */
+    /** Records {@code rowKey} as the key's latest revision. Returns the previous one, or null if the key was absent. */
     byte @Nullable [] put(byte[] key, byte[] rowKey) throws IOException {
         if (used == entries / 4 * 3) {
             grow();

@@ -20,15 +20,16 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * The replicated record of the backup files that were taken from this state. A member may extend a backup chain only
- * from a file recorded here, which proves that the file holds a prefix of its own log. Confined to the apply loop.
+ * Stores the backup lineage: the replicated list of the timelines (series of backup files) that were taken from this
+ * state. A member may base an incremental backup only on a file recorded here, which proves that the file holds a
+ * prefix of its own log. Confined to the apply loop.
  */
 public final class LineageStore {
     static final String ROW_KEY = "garboardBackupLineage";
 
     private static final byte[] ROW = ROW_KEY.getBytes(US_ASCII);
 
-    /** The number of timelines that a lineage keeps. Older ones are found through links in the backup store. */
+    /** How many series of backups are remembered. Older ones are found through links in the backup store. */
     public static final int TIMELINES_MAX = 64;
 
     private final BufferedStorage storage;
@@ -37,14 +38,20 @@ public final class LineageStore {
         this.storage = storage;
     }
 
-    /** Applies a backup mark. The mark took effect if its timeline is the last of the returned lineage. */
+    /**
+     * Applies and stores {@code mark}, which starts a timeline (a series of backups) or records a file in one. The mark
+     * took effect if its timeline is the last one in the result.
+     */
     public BackupLineage apply(BackupMark mark) throws StorageException {
         BackupLineage next = apply(read(), mark);
         storage.put(Tables.META, ROW, next.toByteArray());
         return next;
     }
 
-    /** Returns the lineage after a mark: index 0 starts a timeline, and any other advances the last if it matches. */
+    /**
+     * Returns {@code lineage} with {@code mark} applied. A mark with index 0 starts a new timeline (a series of
+     * backups). Any other mark records a file in the newest timeline, and is ignored if it names a different one.
+     */
     public static BackupLineage apply(BackupLineage lineage, BackupMark mark) {
         List<BackupTimeline> timelines = new ArrayList<>(lineage.getTimelinesList());
         int last = timelines.size() - 1;
@@ -64,7 +71,7 @@ public final class LineageStore {
                 .build();
     }
 
-    /** Flags all recorded timelines as restored, since their indexes refer to the Raft log before the restore. */
+    /** Flags all recorded series of backups as predating a restore, since their indexes refer to the old Raft log. */
     public void markRestored() throws StorageException {
         BackupLineage lineage = read();
         if (lineage.getTimelinesCount() > 0) {
@@ -72,7 +79,7 @@ public final class LineageStore {
         }
     }
 
-    /** Records in a restored backend's lineage the backup timelines that it replaces. */
+    /** Records in a restored backend which timelines (series of backups) the restored state supersedes. */
     public static void addReplaced(StateMachineStorage backend, List<BackupTimeline> replaced)
             throws IOException, StorageException {
         BackupLineage.Builder lineage = BackupLineage.newBuilder();

@@ -10,7 +10,6 @@ import java.security.NoSuchAlgorithmException;
 /** Splits a bbolt database into chunks as it is written, and computes its trailing SHA-256. Not thread-safe. */
 final class PageChunker implements BoltWriter.Sink {
 
-    /** Receives the chunks in order. */
     @FunctionalInterface
     interface Target {
 

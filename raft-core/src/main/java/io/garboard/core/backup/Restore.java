@@ -32,7 +32,7 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Restores the state at a chosen revision from a snapshot and the change files after it.
+ * Restores the state at a chosen revision from a snapshot and the change files (incremental backups) after it.
  *
  * <p>The rows of the {@code key} table are the changes themselves, and are inserted in order. {@link UnversionedRows}
  * chooses the rows of all other tables.
@@ -54,7 +54,7 @@ public final class Restore {
     private static final Set<String> OMITTED_META_KEYS =
             Set.of("consistent_index", "term", "confState", "storageVersion", QuotaStore.ROW_KEY);
 
-    /** A snapshot or change file. It is opened only when needed, since a chain may have thousands. */
+    /** A snapshot or incremental backup. It is opened only when needed, since a restore may read thousands. */
     @FunctionalInterface
     public interface Part {
 
@@ -70,7 +70,10 @@ public final class Restore {
         RowDecryptor of(EncryptionState state) throws IOException;
     }
 
-    /** Merges the files' encryption states, since change files omit the rows that re-encryption rewrote in place. */
+    /**
+     * Merges the encryption states of several backup files. The newest state alone may not decrypt all rows, because
+     * incremental backups omit the rows that re-encryption rewrote in place.
+     */
     @FunctionalInterface
     public interface EncryptionMerge {
         /**
@@ -94,7 +97,7 @@ public final class Restore {
     private @Nullable Workspace workspace;
     private @Nullable SurvivingRows survivors;
 
-    /** The first part's finished-compaction revision. The restored member must finish any later compaction. */
+    /** The base snapshot's {@code finishedCompactRev}. The restored member must finish any later compaction. */
     private ByteString finishedCompaction = ByteString.EMPTY;
 
     private int savedVoters;
@@ -188,7 +191,7 @@ public final class Restore {
         try (ReadView view = backend.openReadView()) {
             encryption.load(view);
             RowDecryptor decryptor = decryption.of(encryption.state());
-            // This also checks that all rows decrypt. The hash skips old rows, some of which clients can still read.
+            // LatestRows.of also checks that all rows decrypt, including readable old rows that the hash skips.
             try (LatestRows latest = LatestRows.of(view, work, decryptor)) {
                 return LoadedKeySpace.hash(view, compactRevision, revision, decryptor, latest)
                         .hash();

@@ -112,7 +112,7 @@ public final class SavedState implements Closeable {
         }
     }
 
-    /** Opens a file of a backup chain, which may be a change file, and verifies its SHA-256. */
+    /** Opens a full or incremental backup file, and verifies its SHA-256. */
     public static SavedState openPart(Path path) throws IOException {
         checkDigest(path, path);
         return new SavedState(path, BoltFile.open(path));

@@ -21,12 +21,12 @@ import java.util.zip.ZipException;
 import java.util.zip.ZipFile;
 
 /**
- * Unpacks gzip and zip snapshots, and rejects files that are often mistaken for snapshots with a specific error.
- * Detects the format by content, not by file name.
+ * Unpacks gzip and zip snapshots. Gives a specific error for files that are often mistaken for snapshots, such as tar
+ * archives. Detects the format by content, not by file name.
  */
 final class SnapshotArchive {
 
-    /** Eight times the largest database that etcd recommends. */
+    /** The size limit for an unpacked snapshot: eight times the largest database that etcd recommends. */
     static final long UNPACKED_BYTES_MAX = 64L << 30;
 
     private static final int BUFFER_BYTES = 1 << 16;

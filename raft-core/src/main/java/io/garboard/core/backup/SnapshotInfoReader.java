@@ -41,7 +41,7 @@ final class SnapshotInfoReader {
         return Objects.requireNonNullElse(view.get(Tables.META, key.getBytes(US_ASCII)), new byte[0]);
     }
 
-    /** Hashes all unversioned rows except bookkeeping, so that new kinds of state are backed up by default. */
+    /** Hashes the restorable rows outside the key table, so that backups notice changes that create no revision. */
     private static ByteString digest(ReadView view) throws StorageException {
         MessageDigest digest = PageChunker.sha256();
         for (Table table : Restore.UNVERSIONED_TABLES) {

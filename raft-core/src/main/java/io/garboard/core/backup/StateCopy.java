@@ -49,7 +49,7 @@ final class StateCopy implements ValueTarget {
     private @Nullable RowCursor cursor;
     private byte[] key = {};
 
-    /** Creates a copier for the {@code key} rows after {@code afterRevision}, and all rows of the other tables. */
+    /** Creates a copier that omits the rows of the {@code key} table up to {@code afterRevision} (0 omits none). */
     StateCopy(ReadView view, BoltWriter writer, long afterRevision) {
         this.view = view;
         this.writer = writer;
@@ -61,7 +61,6 @@ final class StateCopy implements ValueTarget {
         return lastRevision;
     }
 
-    /** Returns the total size of the values copied so far. */
     long copiedBytes() {
         return copiedBytes;
     }

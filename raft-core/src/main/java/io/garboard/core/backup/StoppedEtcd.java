@@ -64,7 +64,10 @@ public final class StoppedEtcd {
         return directory.resolve("member").resolve("snap").resolve("db");
     }
 
-    /** Takes etcd's lock on the newest WAL segment. Reading the WAL closes that file, which drops a POSIX lock. */
+    /**
+     * Locks the newest WAL segment as etcd does, and fails if etcd is running. Do not read the WAL while holding the
+     * lock: closing any descriptor of that file releases it.
+     */
     public static Closeable lock(Path directory) throws IOException {
         return lock(directory, false);
     }

@@ -16,13 +16,13 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Chooses the rows of the tables without revisions, for a restore. These are known only as of the end of each backup
- * file. For a target revision inside a file, they come from the previous file, with two exceptions. Users and roles
- * come from the target's file if auth was enabled within it. Leases are the union of both files, plus any that a live
- * key refers to.
+ * Chooses what a restore writes to the tables without revisions, such as users and leases. Backups hold these tables
+ * only as of the end of each file. If the target revision falls inside a file, the rows come from the previous file,
+ * with two exceptions. Users and roles come from the later file if auth was turned on between the two. Leases are the
+ * union of both files, plus any that a live key refers to.
  */
 final class UnversionedRows {
-    /** The TTL for a lease that was granted and revoked within one change file, so that no backup has its real TTL. */
+    /** The TTL for a restored lease whose real TTL is unknown, as it was granted and revoked between two backups. */
     private static final long UNKNOWN_LEASE_TTL_SECONDS = 5;
 
     private static final List<Table> AUTH_TABLES = List.of(Tables.AUTH, Tables.AUTH_USERS, Tables.AUTH_ROLES);
@@ -34,9 +34,9 @@ final class UnversionedRows {
     private final long revision;
 
     /**
-     * Creates the rules for one target revision.
+     * Creates an instance for one target revision.
      *
-     * @param before the last file that ends at or before the revision
+     * @param before the last backup file that ends at or before the revision
      * @param after the file that contains the revision; {@code before} if no later file was read
      */
     UnversionedRows(SavedState before, SavedState after, long revision) {
@@ -76,7 +76,7 @@ final class UnversionedRows {
         return Optional.empty();
     }
 
-    /** Returns whether auth was enabled between the two files. To be safe, the restore then enables it too. */
+    /** Returns whether auth is off in the earlier file and on in the later one. To be safe, it is restored as on. */
     private boolean isAuthBeingEnabled() throws IOException {
         return !TRUE.equals(before.rows(Tables.AUTH).get(AUTH_ENABLED))
                 && TRUE.equals(after.rows(Tables.AUTH).get(AUTH_ENABLED));

@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
 public final class Workspace {
 
     /**
-     * The default reserve. It exceeds what is written between two checks, because a backend may report a completely
-     * full disk as a plain I/O error.
+     * The disk space to keep free by default. It exceeds what is written between two checks of the free space, because
+     * a backend may report a completely full disk as a plain I/O error.
      */
     private static final long MARGIN_BYTES = 32L << 20;
 

@@ -12,7 +12,6 @@ import io.garboard.spi.storage.Table;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/** Opens instances of one type of backend. */
 @FunctionalInterface
 public interface BackendOpener {
 

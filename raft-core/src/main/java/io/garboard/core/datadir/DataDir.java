@@ -47,7 +47,7 @@ public record DataDir(Disk disk, Path root, Path wal) {
         return !wal.equals(path(Name.MEMBER).resolve(Name.WAL.text()));
     }
 
-    /** Returns the path at which a restore or import builds one of the member's directories before it commits. */
+    /** Returns the path at which a restore or import builds the given directory, before it is put into use. */
     public Path staged(Name part) {
         return part == Name.WAL && hasOwnWalDirectory()
                 ? wal
@@ -113,7 +113,7 @@ public record DataDir(Disk disk, Path root, Path wal) {
         return WriteAheadLog.exists(disk, wal);
     }
 
-    /** Lists the WAL's segments, lock and markers. Skips unrelated files in a {@code --wal-dir}, even similar ones. */
+    /** Lists the WAL's segments, lock and marker files. A non-empty file is not a marker, whatever its name. */
     public List<String> walFiles() throws IOException {
         List<String> files = new ArrayList<>();
         for (String name : new TreeSet<>(disk.list(wal))) {
@@ -170,7 +170,7 @@ public record DataDir(Disk disk, Path root, Path wal) {
                 .toList();
     }
 
-    /** Returns the kept copies that contain data, oldest first. */
+    /** Returns the copies of old data in the {@code set-aside} directories, oldest first. Skips empty ones. */
     public List<KeptCopy> copies() throws IOException {
         List<Integer> temporary = numbers(Name.REPAIRS);
         List<KeptCopy> copies = new ArrayList<>();

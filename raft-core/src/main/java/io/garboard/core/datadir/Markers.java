@@ -17,8 +17,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads and writes a member's marker files, and is the only class that knows what their names encode. {@link Swap}
- * manages the markers of its own operations. Every change is durable on return. Thread-safe.
+ * Reads and writes a member's marker files: empty files whose names record facts across restarts. {@link Swap} manages
+ * the markers of its own operations. Every change is durable on return. Thread-safe.
  */
 public record Markers(DataDir dir) {
 
@@ -55,7 +55,7 @@ public record Markers(DataDir dir) {
         return new Wal(dir.disk(), dir.wal());
     }
 
-    /** Sets or clears {@link Flag#NEW_HISTORY} in the member directory that a restore or import is building. */
+    /** Creates or deletes, in the directory that a restore or import is building, the marker that dates its state. */
     public void setStagedIsNewHistory(boolean on) throws IOException {
         Wal.set(new MarkerFiles(dir.disk(), dir.path(Name.UNFINISHED)), Name.NEW_HISTORY, on);
     }
@@ -90,7 +90,7 @@ public record Markers(DataDir dir) {
         dir.removeAll(Name.CALLER);
     }
 
-    /** Returns whether a restore has completely staged the state with this id. */
+    /** Returns whether the restore with this id has finished building its backend beside the live one. */
     public boolean isStaged(String id) throws IOException {
         return dir.suffixes(Name.STAGED).contains(id);
     }
@@ -103,7 +103,7 @@ public record Markers(DataDir dir) {
         dir.removeAll(Name.STAGED);
     }
 
-    /** Returns the restore settings for which the member has stopped, in order to switch to the restored data. */
+    /** Returns an identifier of each restore for which the member has stopped, to switch to the restored data. */
     public List<String> switches() throws IOException {
         return dir.suffixes(Name.SWITCHING);
     }
@@ -113,7 +113,7 @@ public record Markers(DataDir dir) {
         dir.disk().fsyncDirectory(dir.path(Name.MEMBER));
     }
 
-    /** Returns whether a kept copy has a WAL that ended before its backend's applied index, so writes may be lost. */
+    /** Returns whether a WAL was set aside for ending before its backend's applied index, so writes may be lost. */
     public boolean keepsOutrunWal() throws IOException {
         for (KeptCopy copy : dir.copies()) {
             if (copy.dir().has(Name.OUTRUN)) {
@@ -123,7 +123,7 @@ public record Markers(DataDir dir) {
         return false;
     }
 
-    /** Returns whether a repair is in progress that will delete a kept copy when it completes. */
+    /** Returns whether an unfinished repair has a temporary copy of the old data, to delete when it completes. */
     public boolean hasRepairs() throws IOException {
         return !dir.suffixes(Name.REPAIRS).isEmpty();
     }
@@ -144,8 +144,8 @@ public record Markers(DataDir dir) {
         private static final Pattern IDS = Pattern.compile("([0-9a-f]{1,16})-([0-9a-f]{1,16})");
 
         /**
-         * A completed purge of overwritten values: it covers the encryption state's {@code version}, which was set by a
-         * log entry at or before {@code index}.
+         * Records that overwritten values were erased from this member's files after an encryption change. That change
+         * produced encryption state {@code version}, at or before log entry {@code index}.
          */
         public record Purged(long version, long index) {}
 
@@ -184,7 +184,7 @@ public record Markers(DataDir dir) {
             return !files().suffixes(Name.CLAIMED.text()).isEmpty();
         }
 
-        /** Records that the member had no keys when another cluster claimed it; see {@link Exclusion#CLAIMED}. */
+        /** Records that the member had no keys when it found that another cluster lists its peer URL as a member's. */
         public void setUnused() throws IOException {
             set(files(), Name.UNUSED, true);
         }
@@ -277,7 +277,7 @@ public record Markers(DataDir dir) {
             files().add(Name.IMPORTED_AT.text() + position.term() + "-" + position.index());
         }
 
-        /** Returns the last recorded purge of overwritten values, or version and index 0 if there was none. */
+        /** Returns the last recorded erasure of overwritten values, or version and index 0 if there was none. */
         public Purged purged() throws IOException {
             return files().suffixes(Name.PURGED.text()).stream()
                     .map(DECIMALS::matcher)

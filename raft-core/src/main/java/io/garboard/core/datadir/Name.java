@@ -6,8 +6,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Every file and directory name in a data directory. The names are part of the data format: add new ones, but never
- * change one. A name that ends with a dash is a prefix. ADR 0044 explains each.
+ * The fixed file and directory names in a data directory. The names are part of the data format: add new ones, but
+ * never change one. A name that ends with a dash is a prefix. ADR 0044 explains each.
  */
 public enum Name {
     MEMBER(null, "member"),

@@ -213,7 +213,7 @@ public record Swap(DataDir dir) {
         return copy;
     }
 
-    /** Deletes a failed attempt's copy, unless the backend has moved into it. Otherwise each retry would leave one. */
+    /** Deletes an unfinished copy, so that retries do not pile them up. Keeps it if the backend was moved into it. */
     private IOException abandon(DataDir copy, IOException failure) {
         try {
             if (!copy.isUsed(Name.STORAGE)) {
@@ -236,7 +236,7 @@ public record Swap(DataDir dir) {
         }
     }
 
-    /** Ends a repair, and deletes its temporary copies. Call once the durable state has all their data again. */
+    /** Ends a repair, and deletes its temporary copies. Call once the member has durably recovered all their data. */
     public void repaired() throws IOException {
         dir.remove(Name.REBUILD);
         for (int number : dir.numbers(Name.REPAIRS)) {
@@ -246,7 +246,7 @@ public record Swap(DataDir dir) {
         LOG.info("the repair is complete; deleted the copy of the corrupt data");
     }
 
-    /** Moves a quarantined backend and its WAL back into use. The partly rebuilt data becomes a kept copy. */
+    /** Moves a backend that was set aside as corrupt, and its WAL, back into use. Sets the current data aside. */
     public void putBack(KeptCopy copy) throws IOException {
         dir.add(Name.PUT_BACK, Integer.toString(copy.number()));
         beginSettingAside();
@@ -266,7 +266,10 @@ public record Swap(DataDir dir) {
 
     // ---- all of a member's data ----
 
-    /** Moves the current data to a kept copy. Until {@link #started}, a restart erases the data that replaces it. */
+    /**
+     * Makes room for new data by moving the current data to a {@link KeptCopy}. The new data counts as incomplete until
+     * {@link #started}: a restart, or another call of this method, erases it.
+     */
     public void setAside() throws IOException {
         if (dir.hasData() && !dir.has(Name.INCOMPLETE)) {
             beginSettingAside();
@@ -406,7 +409,7 @@ public record Swap(DataDir dir) {
         dir.disk().fsyncDirectory(dir.path(Name.MEMBER));
     }
 
-    /** Renames and fsyncs both parent directories. Fails if the target is a directory that is not empty. */
+    /** Renames a path, then fsyncs both parent directories. Fails if the target is a directory that is not empty. */
     private void move(Path from, Path to) throws IOException {
         dir.disk().rename(from, to);
         dir.disk().fsyncDirectory(Objects.requireNonNull(to.toAbsolutePath().getParent()));

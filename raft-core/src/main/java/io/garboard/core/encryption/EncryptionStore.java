@@ -26,7 +26,6 @@ import java.util.function.Consumer;
  */
 public final class EncryptionStore {
 
-    /** The key of the encryption state's row in the meta table. */
     public static final String ROW_KEY = "garboardEncryption";
 
     private static final byte[] ROW = ROW_KEY.getBytes(US_ASCII);

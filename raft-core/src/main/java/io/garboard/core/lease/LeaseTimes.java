@@ -16,7 +16,7 @@ final class LeaseTimes {
 
     private static final long NANOS_PER_SECOND = 1_000_000_000L;
 
-    /** Below the revocation rate of 1,000 a second, so that a wave of expiries leaves room for other leases. */
+    /** The rate to which a new leader spreads out expiries. It leaves some of the 1,000 revocations a second unused. */
     private static final int EXPIRIES_PER_SECOND_MAX = 750;
 
     private final LessorConfig config;
@@ -45,7 +45,7 @@ final class LeaseTimes {
     }
 
     /**
-     * Renews a lease. Locks only if the heap has a later time than the new expiry, as after a new leader's extension.
+     * Renews a lease. Takes the lock only if the expiry moves earlier, as it can after a new leader has extended it.
      *
      * @return whether the renewal makes the lease's checkpoint obsolete
      */

@@ -47,7 +47,7 @@ public final class Lessor implements LeaseRegistry {
     private final LessorConfig config;
     private final LongSupplier nanoClock;
     private final LongSupplier random;
-    /** Replaced as a whole when a snapshot is installed. */
+    /** All leases. The table is replaced as a whole when a snapshot is installed. */
     private volatile LeaseTable table = new LeaseTable();
 
     private final LeaseTimes times;

@@ -22,7 +22,7 @@ public record LessorConfig(long minTtlSeconds, boolean checkpoints, Duration che
         }
     }
 
-    /** etcd's defaults for an election timeout: no checkpoints, revocations retried after etcd's request timeout. */
+    /** Returns etcd's defaults: no checkpoints, and a minimum TTL and retry delay based on the election timeout. */
     public static LessorConfig of(long electionTimeoutMillis) {
         return new LessorConfig(
                 minTtlSeconds(electionTimeoutMillis),

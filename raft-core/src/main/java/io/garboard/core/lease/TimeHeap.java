@@ -15,7 +15,7 @@ final class TimeHeap {
     static final class Slot {
         final Lease lease;
 
-        /** Written under the lock of {@link LeaseTimes}. Renewals read it without the lock. */
+        /** When the lease is due. Written under the lock of {@link LeaseTimes}; renewals read it without the lock. */
         volatile long timeNanos;
 
         private int index = -1;

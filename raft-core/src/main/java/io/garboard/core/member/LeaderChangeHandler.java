@@ -35,7 +35,7 @@ final class LeaderChangeHandler implements Leadership.Listener {
         }
     }
 
-    /** Promotes the lessor. Doing so earlier could renew a lease whose committed revocation is not yet applied. */
+    /** Starts expiring and renewing leases, now that this leader has applied the revocations of earlier terms. */
     @Override
     public void caughtUp() {
         lessor.promote(Duration.ofMillis(electionMillis));

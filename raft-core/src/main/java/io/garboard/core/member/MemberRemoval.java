@@ -46,7 +46,7 @@ final class MemberRemoval {
         this.listener = listener;
     }
 
-    /** Called when the applied membership may have changed. */
+    /** Logs this member's removal, if applied, and stops it if no members remain. Call after membership changes. */
     void check() {
         if (cluster.isRemoved(memberId)) {
             String reason = removed("the removal is in the Raft log");

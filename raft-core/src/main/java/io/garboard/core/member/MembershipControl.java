@@ -76,7 +76,7 @@ public final class MembershipControl {
         addresses.configured(urls);
     }
 
-    /** The peer URLs of the waiting members that have asked to be added since the last call. */
+    /** Returns the peer URLs of each node that has asked to join the cluster since the last call. */
     public List<List<String>> takeJoinRequests() {
         return addresses.takeJoinRequests();
     }

@@ -145,7 +145,7 @@ final class PeerRequestHandler implements PeerHandler {
 
     @Override
     public void reportDataLost(long byMemberId) {
-        // If this member has data, the report is stale: its handshake was sent before its first start was published.
+        // If this member has data, the report is stale: the peer judged by a handshake sent before the data arrived.
         if (!node.hasDurableLeaderEntry()) {
             removal.lostData(byMemberId);
         }

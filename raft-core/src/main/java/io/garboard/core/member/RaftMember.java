@@ -65,7 +65,7 @@ import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A running member. Opens the core's components in dependency order, and closes them in reverse. */
+/** A running member. Opens the core's components, connects them to each other, and closes them. */
 public final class RaftMember implements Member, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(RaftMember.class);
@@ -420,7 +420,7 @@ public final class RaftMember implements Member, AutoCloseable {
         return services.backup();
     }
 
-    /** Makes each later compaction first wait for the backups to save the revisions that it would remove. */
+    /** Makes later compactions wait, for a limited time, until backups have saved the revisions to be removed. */
     public void saveBeforeCompactions(PendingChanges changes) {
         services.compactions().waitFor(changes);
     }

@@ -35,7 +35,7 @@ public final class ClusterMembership {
     private static final byte[] ORIGIN_KEY = "garboardOrigin".getBytes(StandardCharsets.US_ASCII);
 
     /**
-     * The key of the row that lists the ids removed by {@code --force-new-cluster}. Only the peer handshake reads the
+     * The key of the row that lists the ids removed by {@code --force-new-cluster}. No command's outcome depends on the
      * list, so writing it needs no new {@link CommandFormat}.
      */
     private static final byte[] FORCED_OUT_KEY = "garboardForcedOut".getBytes(StandardCharsets.US_ASCII);
@@ -116,9 +116,9 @@ public final class ClusterMembership {
     }
 
     /**
-     * Sets the nonce of the cluster's {@link ClusterOrigin} if no member has ever started. Call on the apply loop,
-     * before listing a member as started. The nonce comes from that member's log entry and needs no command of its own,
-     * so this works while members are down or run an earlier release.
+     * Sets the random nonce that identifies this cluster's bootstrap, if no member has ever started. Call on the apply
+     * loop, before listing a member as started. The nonce comes from that member's log entry and needs no command of
+     * its own, so this works while members are down or run an earlier release.
      */
     public void initOriginNonce(long entryNonce) {
         if (origin.nonce() == 0 && removed.isEmpty() && members.stream().noneMatch(ClusterMember::isStarted)) {
@@ -205,7 +205,6 @@ public final class ClusterMembership {
         return members.stream().filter(member -> !member.learner()).toList();
     }
 
-    /** Returns the ids of the voters and learners. */
     public Membership raftMembership() {
         return raftMembership(members);
     }
@@ -260,8 +259,8 @@ public final class ClusterMembership {
     }
 
     /**
-     * Returns whether this key of the cluster table describes the current Raft log. Saved snapshots omit such rows,
-     * since a release that supports fewer commands may restore them.
+     * Returns whether this key of the cluster table is valid only with the current Raft log, as the command format is.
+     * Saved snapshots omit such rows, since a release that supports fewer commands may restore them.
      */
     public static boolean isLogMetadataKey(byte[] clusterKey) {
         return Arrays.equals(clusterKey, COMMAND_FORMAT_KEY)

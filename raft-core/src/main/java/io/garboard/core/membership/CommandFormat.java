@@ -32,7 +32,6 @@ public record CommandFormat(int known, ToIntFunction<MessageLite> neededBy) {
     /** The command format that adds wildcards in encrypted prefixes. */
     public static final int FIFTH = 5;
 
-    /** The command format of this release. */
     public static final CommandFormat CURRENT = new CommandFormat(FIFTH, CommandFormat::formatOf);
 
     private static int formatOf(MessageLite entry) {

@@ -75,7 +75,6 @@ public final class MembershipChanges {
         return lastVoter ? EtcdError.NOT_ENOUGH_STARTED_MEMBERS : null;
     }
 
-    /** Returns whether another member has one of the change's peer URLs. */
     private static boolean isPeerUrlInUse(MembershipChange change, ClusterMembership cluster) {
         Set<String> wanted = new HashSet<>(change.getPeerUrlsList());
         return cluster.members().stream()

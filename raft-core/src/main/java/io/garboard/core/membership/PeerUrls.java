@@ -15,7 +15,7 @@ public final class PeerUrls {
 
     private static final Set<String> SCHEMES = Set.of("http", "https");
 
-    /** Replaces {@link URI#getHost}, which rejects underscores and a last label that starts with a digit. */
+    /** Matches a host and port. {@link URI#getHost} would reject underscores, or a last label with a leading digit. */
     private static final Pattern AUTHORITY = Pattern.compile("(?:.*@)?(?:\\[.+]|[^:@]+):0*(\\d{1,5})");
 
     private PeerUrls() {}

@@ -34,7 +34,7 @@ public final class QuorumRules {
         return started(rest) >= majority(rest.size());
     }
 
-    /** Counts the learner as started. Whether it has caught up with the leader is checked elsewhere. */
+    /** Returns whether a majority of the voters has started after a promotion. The learner counts as started. */
     public static boolean mayPromote(List<ClusterMember> voters) {
         return started(voters) + 1 >= majority(voters.size() + 1);
     }

@@ -1,6 +1,6 @@
 package io.garboard.core.metrics;
 
-/** Receives durations. Called from core loops, so it must be quick and must not throw. */
+/** Receives durations. Called on latency-critical threads, so it must be quick and must not throw. */
 @FunctionalInterface
 public interface DurationObserver {
 

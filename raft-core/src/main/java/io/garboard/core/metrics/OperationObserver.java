@@ -1,6 +1,6 @@
 package io.garboard.core.metrics;
 
-/** Receives measurements of a member's operations. Called from core loops, so it must be quick and must not throw. */
+/** Receives measurements of a member's operations, on latency-critical threads. Must be quick and must not throw. */
 public interface OperationObserver {
 
     OperationObserver NONE = new OperationObserver() {};

@@ -28,8 +28,8 @@ final class Checkpointer {
     private static final int COMMIT_BYTES = 4 << 20;
 
     /**
-     * A checkpoint is due after one change per this many checkpointed rows, because reading one row at startup costs
-     * about as much as loading ten from a checkpoint.
+     * A new checkpoint is due once the changes since the last one reach its row count divided by this number. Reading
+     * one row at startup costs about as much as loading ten from a checkpoint.
      */
     private static final int ROWS_PER_CHANGE = 10;
 
@@ -64,7 +64,7 @@ final class Checkpointer {
         return nextKey != null && advance(storage, rowsMin);
     }
 
-    /** Writes a full checkpoint directly to a backend that has all rows. A failure only slows the next startup. */
+    /** Writes a whole checkpoint straight to a fully committed backend. A failure only slows the next startup. */
     void writeAll(StateMachineStorage backend, long finishedCompactRevision) {
         WriteBatch batch = new WriteBatch();
         RowWriter writer = new RowWriter() {
@@ -93,8 +93,8 @@ final class Checkpointer {
     }
 
     /**
-     * Deletes the checkpoint before a row is rewritten. The row changes size without getting a new revision, so startup
-     * would not correct the size in the checkpoint.
+     * Deletes the checkpoint. Call before rewriting a row in place: the checkpoint stores row sizes, and startup would
+     * not notice a size change that has no new revision.
      */
     void invalidate(RowWriter storage) {
         if (!blocks.isEmpty()) {

@@ -52,7 +52,7 @@ final class CompactionScan {
 
     private static final int CHUNKS_READY_MAX = 8;
 
-    /** The most rows read through one backend view, so that no view stays open for long. */
+    /** The maximum number of rows read through one backend view, so that no view stays open for long. */
     private static final int ROWS_PER_CHUNK_MAX = 10_000;
 
     private final BufferedStorage storage;
@@ -103,12 +103,11 @@ final class CompactionScan {
         this.obsoleteMax = obsoleteMax;
     }
 
-    /** Returns the first chunk, reading at most {@link #obsoleteMax} rows. Call before {@link #poll}. */
+    /** Returns the first chunk, which is empty unless this is a full scan. Call once, before {@link #poll}. */
     Chunk first() throws StorageException {
         return indexed == null ? read(obsoleteMax) : new Chunk(List.of(), false);
     }
 
-    /** Returns whether {@link #poll} would return a chunk. */
     boolean isReady() {
         return !ready.isEmpty();
     }
@@ -131,7 +130,7 @@ final class CompactionScan {
         return chunk;
     }
 
-    /** Returns etcd's compaction hash after the scan has finished; null if a row was skipped or unreadable. */
+    /** Returns the finished scan's compaction hash; null if it was not a full scan, or a row could not be decrypted. */
     @Nullable
     KvHash hash() throws StorageException {
         return unreadable || indexed != null ? null : hasher().hash();

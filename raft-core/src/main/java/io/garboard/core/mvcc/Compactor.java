@@ -30,7 +30,7 @@ final class Compactor {
     static final byte[] SCHEDULED = "scheduledCompactRev".getBytes(US_ASCII);
     static final byte[] FINISHED = "finishedCompactRev".getBytes(US_ASCII);
 
-    /** The most queued compactions. Further ones are merged into the last, which records no hash. */
+    /** The limit on queued compactions. Further ones are merged into the last, which then records no hash. */
     private static final int TASKS_MAX = 8;
 
     /** A queued compaction. Its hash is recorded ({@code hashed}) only if no other compaction was in progress. */

@@ -9,7 +9,7 @@ package io.garboard.core.mvcc;
  */
 final class EntryWork {
 
-    /** The comparison limit per log entry. It allows comparing every value of a 4 GB store, which takes seconds. */
+    /** The limit on the bytes compared per log entry. Comparing this much takes seconds. */
     private static final long COMPARED_BYTES_MAX = 1L << 32;
 
     /** The costs of looking up a row and of visiting a key, as the bytes that can be compared in the same time. */

@@ -34,7 +34,7 @@ final class HashKv {
 
     static final int REMEMBERED = 10;
 
-    /** The most rows read through one backend view, so that no view stays open for long. */
+    /** The maximum number of rows read through one backend view, so that no view stays open for long. */
     private static final int ROWS_PER_VIEW = 10_000;
 
     private final BufferedStorage storage;
@@ -213,7 +213,7 @@ final class HashKv {
             crc.update("key".getBytes(US_ASCII));
         }
 
-        /** Returns whether the row is hashed only if compaction keeps it, which the caller must then determine. */
+        /** Returns whether the caller must work out the {@code kept} argument of {@link #add} for this row. */
         boolean needsKeptCheck(byte[] key) {
             return Revision.mainOf(key) <= compactRevision && !nothingKept;
         }

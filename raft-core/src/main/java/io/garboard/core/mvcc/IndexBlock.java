@@ -22,10 +22,10 @@ import java.util.Arrays;
  */
 final class IndexBlock {
 
-    /** Blocks of another format are ignored, and the index is rebuilt from the rows. */
+    /** The version of the block encoding. A checkpoint of another version is ignored, and all rows are read instead. */
     static final int FORMAT = 2;
 
-    /** The most revisions per key. The limit exists because an entry is encoded in memory and never split. */
+    /** The maximum number of revisions per key, because a key's entry is encoded in memory and never split. */
     private static final int REVISIONS_MAX = 1_600_000;
 
     private static final int VARINT_BYTES_MAX = 10;

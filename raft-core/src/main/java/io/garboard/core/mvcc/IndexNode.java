@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  */
 abstract sealed class IndexNode {
 
-    /** The most keys of a leaf, or children of a branch. */
+    /** The maximum number of keys in a leaf, or of children in a branch. */
     static final int CAPACITY = 64;
 
     /** The token of the batch of changes that may modify this node in place; compared by identity. */
@@ -53,7 +53,7 @@ abstract sealed class IndexNode {
 
     abstract void remove(int slot);
 
-    /** Stores the keys beside their entries, so that each search step dereferences one object instead of two. */
+    /** A leaf node. It stores the keys beside their entries, which saves a dereference in each search step. */
     static final class Leaf extends IndexNode {
 
         KeyEntry[] entries;

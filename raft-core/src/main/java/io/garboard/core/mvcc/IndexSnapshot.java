@@ -211,7 +211,7 @@ final class IndexSnapshot {
         /** The number of changes that closes a chunk. The tree nodes that a chunk retains are proportional to it. */
         static final int CHUNK_CHANGES = 4096;
 
-        /** The most chunks kept. Each retains up to 2 MiB of old tree nodes. */
+        /** The maximum number of chunks kept. Each retains up to 2 MiB of old tree nodes. */
         static final int CHUNKS_MAX = (int) Math.max(2, HeapShare.of(32 << 20) >> 21);
 
         /** The creation ({@code delta} +1) or deletion (-1) of a key at revision {@code main}. */
@@ -273,7 +273,7 @@ final class IndexSnapshot {
             }
         }
 
-        /** Closes the newest chunk if it is full. Call once the snapshot is visible to readers. */
+        /** Closes the newest chunk if it is full. Call with each snapshot that is being published. */
         void published(IndexSnapshot published) {
             if (newest.size < chunkChanges) {
                 return;

@@ -90,7 +90,6 @@ final class KeyEntry {
         return 96 + ((key.length + 7) & ~7) + 8L * revisions().length;
     }
 
-    /** Marks the key as deleted. */
     void markDeleted() {
         markLive(0, 0, 0);
     }
@@ -125,7 +124,7 @@ final class KeyEntry {
                 : new Revision(RevisionList.main(list, at), RevisionList.sub(list, at));
     }
 
-    /** Rebuilds a published put's row without its value; null if the key has changed since. Thread-safe. */
+    /** Rebuilds the row of the given revision without its value; null if the key has changed since. Thread-safe. */
     byte @Nullable [] rowWithoutValue(long main, long sub) {
         long created = createRevision;
         long puts = version;
@@ -223,7 +222,6 @@ final class KeyEntry {
             return at >= 0 && isTombstone(list, at) && main(list, at) < revision ? at + 1 : Math.max(0, at);
         }
 
-        /** Whether the key exists at {@code revision}. */
         static boolean isLive(long[] list, long revision) {
             int index = find(list, revision);
             return index >= 0 && !isTombstone(list, index);

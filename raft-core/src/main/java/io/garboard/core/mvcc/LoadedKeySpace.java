@@ -148,7 +148,6 @@ public final class LoadedKeySpace {
         return index.published().revision();
     }
 
-    /** Returns the number of live keys. */
     public long keys() {
         return index.live();
     }

@@ -38,7 +38,6 @@ public final class MvccCounters {
         return puts.sum();
     }
 
-    /** Returns the number of keys deleted. */
     public long deletes() {
         return deletes.sum();
     }
@@ -56,7 +55,6 @@ public final class MvccCounters {
         return putSizeBytes.sum();
     }
 
-    /** Rows that compactions have deleted. */
     public long compactedRows() {
         return compactedRows.sum();
     }

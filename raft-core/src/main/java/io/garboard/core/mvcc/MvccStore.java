@@ -110,7 +110,7 @@ public final class MvccStore {
         replacements.incrementAndGet();
     }
 
-    /** How often {@link #replace} has been called. */
+    /** Returns the number of times that {@link #replace} has replaced the store's contents. */
     public int replacements() {
         return replacements.get();
     }
@@ -372,7 +372,7 @@ public final class MvccStore {
 
     /**
      * Returns etcd's hash of the key space up to {@code revision} (0 for the current one), or COMPACTED or
-     * FUTURE_REVISION. Reads every row, so call it on a read thread.
+     * FUTURE_REVISION. May read every row, so call it on a read thread.
      */
     public Result<KvHash> hashKv(long revision) throws StorageException {
         return hashes.at(revision);

@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ReadTxn implements AutoCloseable {
 
-    /** The largest limit of a range that is still cheap enough to run on an event loop. */
+    /** The highest {@code limit} for which a range request is still cheap enough to run on an event loop. */
     private static final int SMALL_KEYS_MAX = 32;
 
     /** The number of rows requested from the backend in one call, which lets it reorder the lookups for speed. */
@@ -243,7 +243,7 @@ final class ReadTxn implements AutoCloseable {
         return request.getLimit() > 0 ? request.getLimit() : Long.MAX_VALUE;
     }
 
-    /** Returns how many keys to collect from the index: all if sorting or filtering, otherwise the limit plus 1. */
+    /** Returns how many keys to collect: the limit plus 1, or all if a filter or the sort order requires that. */
     private static long findLimit(RangeRequest request) {
         boolean ordered = request.getSortOrder() != SortOrder.NONE && !isKeyAscending(request);
         long limit = limit(request);
@@ -261,7 +261,7 @@ final class ReadTxn implements AutoCloseable {
                 || request.getMaxCreateRevision() != 0;
     }
 
-    /** Collects the revisions that address a range's rows, in key order. */
+    /** Collects, in key order, the revision under which each matching key's row is stored. */
     private static final class FoundRows implements IndexSnapshot.Visitor {
 
         final long atRevision;
@@ -307,7 +307,6 @@ final class ReadTxn implements AutoCloseable {
         }
     }
 
-    /** Executes a transaction that only reads. */
     Result<TxnResponse> txn(TxnRequest request, LongFunction<ResponseHeader> headers)
             throws StorageException, CompactedException {
         TxnBranches branches = TxnBranches.decide(request, this, new EntryWork(), false);

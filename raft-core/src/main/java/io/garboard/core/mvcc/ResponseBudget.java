@@ -25,7 +25,7 @@ public final class ResponseBudget {
     /** The fixed cost of a range response, even an empty one. */
     private static final int RANGE_BYTES = 256;
 
-    /** The size of a key's row address. Also the cost of visiting a key, as the bytes copied in the same time. */
+    /** The charge for a key: the size of its stored revision, and also the time to visit it, as bytes copied. */
     private static final int KEY_BYTES = 16;
 
     private final @Nullable Pool pool;
@@ -52,7 +52,7 @@ public final class ResponseBudget {
         return new ResponseBudget(pool, true);
     }
 
-    /** Returns a budget that allows no reads, for commands whose response no caller waits for. */
+    /** Returns a budget for commands whose response no caller waits for. It makes them skip response-only reads. */
     public static ResponseBudget ofUnusedResponse() {
         return new ResponseBudget(null, true);
     }
@@ -156,9 +156,9 @@ public final class ResponseBudget {
     /**
      * The memory that all responses of a member share until they are sent. Thread-safe.
      *
-     * <p>A quarter is reserved for small responses. Of the rest, a response may not take more than it leaves free, so
-     * there is always room for another. (Network switches divide their buffers like this: Choudhury and Hahne, "Dynamic
-     * queue length thresholds".)
+     * <p>A quarter is reserved for small responses. Of the rest, a large response may not take more than it leaves
+     * free, so there is room for another. (Network switches divide their buffers like this: Choudhury and Hahne,
+     * "Dynamic queue length thresholds".)
      */
     public static final class Pool {
 

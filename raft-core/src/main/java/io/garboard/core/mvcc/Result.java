@@ -42,7 +42,6 @@ public final class Result<T> {
         return failed(error);
     }
 
-    /** Returns the error, or null on success. */
     public @Nullable EtcdError error() {
         return error;
     }

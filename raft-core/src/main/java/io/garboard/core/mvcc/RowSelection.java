@@ -96,7 +96,6 @@ final class RowSelection {
         }
     }
 
-    /** Returns the rows in the requested order, up to the limit. */
     List<byte[]> sorted() {
         sort();
         List<byte[]> rows = new ArrayList<>(items.size());
@@ -104,7 +103,6 @@ final class RowSelection {
         return rows;
     }
 
-    /** Returns whether more rows passed the filters than the limit allows. */
     boolean hasMore() {
         return admitted > rowsMax;
     }

@@ -22,8 +22,8 @@ final class Availability {
     private long knownCommitIndex;
 
     /**
-     * The known commit index half an election timeout into the current fsync. It is sampled late because shared storage
-     * does not stall for all members at the same instant.
+     * The highest known commit index, frozen once the current WAL fsync has run for half an election timeout. It is
+     * frozen that late because shared storage does not stall for all members at the same instant.
      */
     private long commitIndexAtStall;
 
@@ -94,9 +94,9 @@ final class Availability {
     }
 
     /**
-     * Returns whether a follower with a stalled WAL should ignore heartbeats, so that its leader neither counts on it
-     * nor resends entries. The delay of three election timeouts lets accepted requests finish. Only a minority can lack
-     * a committed entry, so the leader keeps its quorum.
+     * Returns whether a follower should ignore heartbeats because its WAL has stalled for three election timeouts. Its
+     * leader then neither counts on it nor resends entries; the delay lets accepted requests finish. This applies only
+     * if a committed entry is not on its disk. That is true of a minority at most, so the leader keeps its quorum.
      */
     boolean shouldIgnoreHeartbeats() {
         return wal.fsyncTicks() >= 3L * electionTicks && state.fallsBehind && knownCommitIndex > core.durableIndex();

@@ -20,7 +20,7 @@ import java.util.function.Consumer;
  */
 final class ForwardedProposals {
 
-    /** The most senders tracked per term. Each member counts once per restart and entry type. */
+    /** The limit on senders tracked per term. Each member counts once per restart and entry type. */
     private static final int SOURCES_MAX = 4096;
 
     private record Source(long memberId, long incarnation, EntryType type) {}
@@ -117,7 +117,6 @@ final class ForwardedProposals {
         }
     }
 
-    /** Rejects all queued proposals. */
     void rejectAll() {
         commands.forEach(waiting -> drop(waiting.request));
         commands.clear();

@@ -15,7 +15,7 @@ import java.util.List;
  */
 final class LogRetention {
 
-    /** The most entries retained for lagging members. Each takes 20 bytes of heap in the WAL's index. */
+    /** The limit on entries retained for lagging members. Each takes 20 bytes of heap in the WAL's index. */
     private static final long ENTRIES_FOR_OTHERS = HeapShare.of(1 << 20);
     /**
      * The number of entries after which a new WAL segment is started. Without this limit, the in-memory index of one
@@ -74,7 +74,7 @@ final class LogRetention {
 
     /**
      * Drops the entries up to {@code purgeIndex} once the backend and the active followers have them, without waiting
-     * for the WAL to grow. Call only while no fsync is running.
+     * for the WAL to grow. Also starts a new segment if the last has too many entries. Call only while no fsync runs.
      */
     void purge(long purgeIndex, long durableIndex, List<MemberProgress> progress) throws IOException {
         boolean wanted = purgeIndex >= log.firstIndex() && purgeIndex <= log.lastIndex();

@@ -15,7 +15,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Replaces a WAL whose tail is lost, so that the member no longer knows its last term, vote or entry.
+ * Replaces a WAL whose tail is lost. The member then does not know its last term, vote or entry.
  *
  * <p>Any peer that received this member's vote has at least that term, and any peer that sent it an entry that still
  * matters has that entry. So the member acts as if it had voted in the highest term and acknowledged the longest log.

@@ -10,9 +10,9 @@ public interface Node extends AutoCloseable {
      *
      * <p>A follower forwards the command to the leader, or waits for one. The proposal fails with
      * {@link EtcdError#TOO_MANY_REQUESTS}, on the caller's thread, if the queue is full or the state machine is too far
-     * behind; with {@link EtcdError#STOPPED} if the node stops first; with {@link EtcdError#TIMEOUT} or a variant,
-     * chosen as in etcd, after the request timeout; and with {@link EtcdError#LEADER_CHANGED} if a leader change may
-     * have lost it.
+     * behind; with {@link EtcdError#STOPPED} if the node stops first; with {@link EtcdError#TIMEOUT} or a variant after
+     * the request timeout, or sooner if applying stalls; and with {@link EtcdError#LEADER_CHANGED} if a leader change
+     * may have lost it and a retry is not safe.
      */
     void propose(Proposal proposal);
 
@@ -34,9 +34,9 @@ public interface Node extends AutoCloseable {
     Leadership leadership();
 
     /**
-     * Returns how often this member may have been replaced as leader unnoticed, because its Raft loop paused or its
-     * leadership was in doubt; negative while that may be happening. While the count is unchanged, a confirmed
-     * leadership still holds, or the member learns otherwise within an election timeout.
+     * Returns the number of events during which another leader could have been elected unnoticed: Raft loop pauses,
+     * leadership transfers and silences of the quorum. Negative during such an event. While the count is unchanged, a
+     * confirmed leadership still holds, or the member learns otherwise within an election timeout.
      */
     long pauses();
 

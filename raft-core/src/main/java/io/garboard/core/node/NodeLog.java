@@ -275,7 +275,7 @@ public record NodeLog(WriteAheadLog log, boolean wasRepaired) {
         }
     }
 
-    /** Returns the term of the bootstrap entries. Every elected leader has a higher term. */
+    /** Returns the term of the bootstrap entries, or 1 if the WAL lacks them. Elected leaders have higher terms. */
     static long bootstrapTerm(WriteAheadLog log) {
         return log.firstIndex() <= 2 && log.lastIndex() >= 1 ? log.term(1) : 1;
     }
@@ -306,7 +306,7 @@ public record NodeLog(WriteAheadLog log, boolean wasRepaired) {
      *
      * @param state the state machine, before any entry is replayed
      * @param change a membership change that leaves only this member, whatever the membership was before
-     * @throws io.garboard.core.wal.WalCorruptException if the WAL is corrupt
+     * @throws io.garboard.core.wal.WalCorruptException if the WAL is corrupt and a repair would lose entries
      * @throws IOException if the WAL cannot be opened or written, is another member's, or ends before the applied index
      */
     public static void forceNewCluster(

@@ -48,7 +48,7 @@ final class NodeState {
     volatile long leaderChanges;
     /** The payload bytes given to the apply loop since start. */
     volatile long committedBytes;
-    /** The applied index from which linearizable reads may skip the read index round; otherwise {@link #NEVER}. */
+    /** Once this index is applied, linearizable reads need no read index request; {@link #NEVER} if they do. */
     volatile long localReadIndex = NEVER;
     /** Whether the Raft loop is holding back committed entries until the apply loop has room. */
     volatile boolean waitsForRoom;
@@ -103,7 +103,7 @@ final class NodeState {
     volatile @Nullable Membership appliedMembership;
     /** The index of the last membership change that this process has applied; 0 before the first. */
     volatile long membershipIndex;
-    /** The snapshot that was installed last. */
+
     volatile @Nullable SnapshotInstall installed;
 
     /** Whether entries cannot be applied because the backend refuses writes, as opposed to being slow. */
@@ -170,7 +170,6 @@ final class NodeState {
             state.position = core.position();
         }
 
-        /** Copies the changed state of the Raft core to the shared fields. */
         void publish() {
             RaftPosition position = core.position();
             if (!position.equals(state.position)) {

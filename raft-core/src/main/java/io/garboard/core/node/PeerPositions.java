@@ -3,7 +3,7 @@ package io.garboard.core.node;
 import io.garboard.core.raft.RaftPosition;
 import java.io.IOException;
 
-/** Asks peers for an upper bound on the votes and acknowledgements that a member lost with its WAL's tail. */
+/** Asks the peers for their terms and log ends, on behalf of a member that has lost the tail of its WAL. */
 @FunctionalInterface
 public interface PeerPositions {
 

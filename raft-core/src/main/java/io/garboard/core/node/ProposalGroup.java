@@ -61,7 +61,6 @@ record ProposalGroup(EntryType type, GroupId groupId, long term, long tick, int 
         return CodedOutputStream.computeUInt32SizeNoTag(size) + size;
     }
 
-    /** Encodes this group as the data of a log entry. */
     byte[] encode() {
         byte[] data = allocateWithHeader(groupId, bytes);
         CodedOutputStream output = CodedOutputStream.newInstance(data, HEADER_BYTES, bytes);
@@ -108,7 +107,7 @@ record ProposalGroup(EntryType type, GroupId groupId, long term, long tick, int 
         return data;
     }
 
-    /** Returns the proposer recorded in an entry's data, or {@link GroupId#NONE} if the data is empty. */
+    /** Returns the group id in an entry's data, or {@link GroupId#NONE} if the data is empty. */
     static GroupId groupIdOf(byte[] data) {
         if (data.length == 0) {
             return GroupId.NONE;
@@ -247,7 +246,7 @@ record ProposalGroup(EntryType type, GroupId groupId, long term, long tick, int 
             }
         }
 
-        /** Queues a group that the leader of {@code term} will never append for a retry, if it is still pending. */
+        /** Schedules a pending group's retry, since the leader of {@code term} will never append it. */
         void dropped(long sequence, long term, long tick) {
             for (Iterator<ProposalGroup> i = groups.iterator(); i.hasNext(); ) {
                 ProposalGroup group = i.next();

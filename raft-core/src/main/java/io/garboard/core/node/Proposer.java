@@ -155,8 +155,8 @@ final class Proposer {
     }
 
     /**
-     * Returns whether a vital (prioritized) write can be proposed. Only a limited amount may bypass a full backlog, so
-     * that a flood of vital writes cannot starve ordinary commands.
+     * Returns whether a vital (prioritized) write can be proposed. While too many unapplied proposals hold back the
+     * ordinary commands, only a limited amount of vital writes may pass, so that they cannot starve those commands.
      */
     private boolean hasVital() {
         return !vital.isEmpty() && (vitalBytesAhead < VITAL.bytes() || !isBacklogged());
@@ -361,7 +361,6 @@ final class Proposer {
         return true;
     }
 
-    /** Returns and clears the messages to send to other members. */
     List<Message> takeOutgoing() {
         List<Message> taken = outgoing;
         if (!taken.isEmpty()) {

@@ -37,7 +37,7 @@ final class RaftLoop {
      */
     private static final long REPLAY_BYTES = HeapShare.of(128L << 20);
 
-    /** An entry up to this size takes less time to apply than another thread takes to wake up. */
+    /** The largest entry that the Raft loop may apply itself, which is faster than waking the apply thread. */
     private static final long SMALL_ENTRY_BYTES = 16 << 10;
 
     private static final int INBOX_MESSAGES = 4096;
@@ -311,7 +311,7 @@ final class RaftLoop {
         purgeDue = true;
     }
 
-    /** Runs the WAL purge once per tick, but between fsyncs: under load, an fsync is running at every tick. */
+    /** Drops WAL entries that are due for erasure, at most once per tick, as soon as no fsync is running. */
     private void purgeIfDue() throws IOException {
         if (purgeDue && wal.isIdle() && !snapshots.isInstalling()) {
             purgeDue = false;

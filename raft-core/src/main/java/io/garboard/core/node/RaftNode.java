@@ -90,9 +90,9 @@ public final class RaftNode implements Node {
     /**
      * Opens the WAL and starts the Raft and apply loops.
      *
-     * @param bootstrapEntries the payloads of the {@code CONFIG} entries that a new cluster begins with, identical on all
-     *     initial members; ignored unless the WAL is new
-     * @throws io.garboard.core.wal.WalCorruptException if the WAL is corrupt
+     * @param bootstrapEntries the payloads of the {@code CONFIG} entries that a new cluster begins with, identical on
+     *     all initial members; ignored unless the WAL is new
+     * @throws io.garboard.core.wal.WalCorruptException if the WAL is corrupt and cannot be repaired
      * @throws IOException if the WAL cannot be opened, is another member's, or does not match the state machine
      */
     public static RaftNode start(
@@ -213,7 +213,7 @@ public final class RaftNode implements Node {
         raftLoop.wake();
     }
 
-    /** How many of this member's proposals have reached the state machine. */
+    /** Returns how many of this member's committed proposals were applied, or failed because applying stalled. */
     public long appliedProposals() {
         return state.completedProposals;
     }
@@ -280,7 +280,7 @@ public final class RaftNode implements Node {
         return state.fsyncs.read(environment.clock().getAsLong());
     }
 
-    /** How long WAL fsyncs have recently taken; 0 for a sole voter. */
+    /** Returns how long WAL fsyncs have recently taken. Those of a sole voter are not measured. */
     public long fsyncMillis() {
         return TimeUnit.NANOSECONDS.toMillis(state.fsyncNanos);
     }

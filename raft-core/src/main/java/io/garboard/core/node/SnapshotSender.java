@@ -14,7 +14,7 @@ public interface SnapshotSender {
      * is reported. Must not block.
      *
      * @param term the leader's term
-     * @param atLeastIndex an entry that the snapshot must include, as the WAL starts after it or it changes membership
+     * @param atLeastIndex the snapshot must include the entries up to this index
      */
     void send(long toMemberId, long term, long atLeastIndex);
 

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class WalWriter {
 
-    /** The most messages held back for one fsync. Further ones are dropped, since Raft tolerates message loss. */
+    /** The limit on messages held back for one fsync. Further ones are dropped, since Raft tolerates message loss. */
     private static final int HELD_MESSAGES_MAX = 1024;
 
     private static final long QUEUED_BYTES_MAX = HeapShare.of(64L << 20);
@@ -205,7 +205,7 @@ final class WalWriter {
         return syncing == null;
     }
 
-    /** Returns whether messages are held back because a new term or vote is not durable yet. */
+    /** Returns whether messages must wait for the fsync of a hard state change, such as a new term or vote. */
     boolean holdsMessages() {
         return holdingBatch() != null;
     }

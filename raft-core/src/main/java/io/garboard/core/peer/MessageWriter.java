@@ -44,7 +44,6 @@ public final class MessageWriter {
 
     private final Fields fields = new Fields();
 
-    /** Returns the encoded size of the message. */
     public int sizeBytes(Message message) {
         return fields.put(message, null);
     }
@@ -125,7 +124,7 @@ public final class MessageWriter {
             putFlag(response.granted());
         }
 
-        /** Omits the entries' indexes, which follow from {@code previousIndex} because entries are consecutive. */
+        /** Encodes an append without its entries' indexes, which follow from {@code previousIndex}. */
         @Override
         public void on(AppendRequest request) {
             putHeader(APPEND_REQUEST, request.term());

@@ -7,7 +7,7 @@ public enum PeerFailure {
     /** The peer refused the request unread: it is in another cluster, has another member ID, or is not ready. */
     REFUSED(true),
     TIMEOUT(false),
-    /** The connection broke after the request was sent. */
+    /** The request was sent, but then the connection broke or the peer returned a server error. */
     CONNECTION_LOST(false);
 
     private final boolean notExecuted;

@@ -93,7 +93,7 @@ public interface PeerHandler {
      */
     default void calledAsMember(String authority, boolean missed) {}
 
-    /** Returns whether this member's cluster has a leader, and the given member has run in that cluster before. */
+    /** Returns whether this member is a voter that knows a leader, and the given member has run in its cluster. */
     default boolean expectsMember(long memberId) {
         return false;
     }
@@ -101,7 +101,7 @@ public interface PeerHandler {
     /** Reports that a process with a trusted certificate is waiting to join with these sorted peer URLs. */
     default void joinRequested(List<String> peerUrls) {}
 
-    /** Returns the status for a peer that waits to import etcd's data. The network adds cluster and member IDs. */
+    /** Returns this member's status, for a peer that waits to import etcd's data. The network adds the IDs. */
     default ManagedStatus.Builder importStatus() {
         return ManagedStatus.newBuilder();
     }

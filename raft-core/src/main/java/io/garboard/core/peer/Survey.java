@@ -59,7 +59,7 @@ public record Survey(
         return responses.values().stream().filter(condition).toList();
     }
 
-    /** Returns whether at least one peer has this cluster's data, and such peers and this member are a majority. */
+    /** Returns whether this member and the peers that have this cluster's data, at least one, are a majority. */
     public boolean reachesMajority(long clusterId, int majority) {
         int others = where(peer -> hasUsableData(peer) && peer.getClusterId() == clusterId)
                 .size();

@@ -24,7 +24,7 @@ public final class Admission {
     /** The updates allowed for a terminating object. Deleting a Pod takes a few; more indicate a stuck loop. */
     static final int CLEANUP_UPDATES_MAX = 16;
 
-    /** The longest TTL of a vital lease grant. kube-apiserver registers its endpoint with 15-second leases. */
+    /** The longest TTL at which a lease grant gets priority. kube-apiserver's own endpoint uses 15-second leases. */
     private static final long ENDPOINT_TTL_SECONDS_MAX = 20;
 
     /** A view of the key space at the time when a write is checked. */
@@ -48,7 +48,7 @@ public final class Admission {
                 && Writes.anyPut(command, (put, guarded) -> true);
     }
 
-    /** Returns the control plane whose keys the command puts; empty for a lease grant or a compaction claim. */
+    /** Returns the first Kubernetes control plane to whose keys the command writes; empty if there is none. */
     public static String controlPlaneOf(Command command, KubernetesPrefixes kubernetes) {
         String[] first = {""};
         var unused = Writes.anyPut(command, (put, guarded) -> {
@@ -67,7 +67,8 @@ public final class Admission {
     /** Returns whether the exceeded budget refuses the command, which is a put, a transaction or a lease grant. */
     public static boolean refuses(Budget budget, Command command, KubernetesPrefixes kubernetes, Keys keys) {
         if (command.hasLeaseGrant()) {
-            // Short leases are exempt only halfway to the ceiling, so that a leak of them leaves room for new keys.
+            // Short leases are exempt only until usage is halfway from the limit to the ceiling for new keys, so that a
+            // leak of such leases leaves room for new keys.
             boolean isVital = command.getLeaseGrant().getTTL() <= ENDPOINT_TTL_SECONDS_MAX
                     && budget.usedBytes()
                             < (budget.limits().limit() + budget.limits().createCeiling()) / 2;

@@ -4,10 +4,10 @@ import io.garboard.core.quota.Usage.Measure;
 import java.util.Comparator;
 import java.util.Map;
 
-/** The size of each {@link Scope}'s keys before its current growth began. Confined to one thread. */
+/** The size that each group of keys ({@link Scope}) had before its current growth began. Confined to one thread. */
 final class Baseline {
 
-    /** A scope has stopped growing if under 1/32 of its growth occurred since the previous check. */
+    /** A group of keys has stopped growing if under 1/32 of its growth occurred since the previous check. */
     private static final int STOPPED_DIVISOR = 32;
 
     private final long stepBytes;
@@ -40,7 +40,10 @@ final class Baseline {
         }
     }
 
-    /** Resets a scope that stopped growing. Small growth is kept, as a leak may use a new namespace per object. */
+    /**
+     * Raises a scope's baseline to its current size if it has stopped growing. Growth below {@link #stepBytes} is never
+     * forgotten, because a leak may spread over many small namespaces.
+     */
     private void forgetIfStopped(Scope scope, long liveBytes) {
         long growth = liveBytes - bytes(scope);
         if (growth >= stepBytes && liveBytes - liveAtStep.getOrDefault(scope, 0L) < growth / STOPPED_DIVISOR) {

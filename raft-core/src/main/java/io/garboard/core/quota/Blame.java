@@ -11,11 +11,11 @@ import java.util.stream.Stream;
 /** Finds offenders: the groups of keys ({@link Scope}s) that account for much of the growth. Stateless. */
 final class Blame {
 
-    /** Bounds the size of the NOSPACE alarm, which lists the offenders, and the cost of checking each write. */
+    /** The limit on key groups blamed at once. It bounds the NOSPACE alarm's size, and the cost of each write check. */
     private static final int OFFENDERS_MAX = 64;
 
     private record Growth(Scope scope, boolean updates, long bytes) {
-        /** A total order, so that equal samples give equal offenders. */
+        /** Orders by size, and breaks ties so that the result is deterministic. */
         static final Comparator<Growth> BY_BYTES =
                 Comparator.comparingLong(Growth::bytes).thenComparing(Growth::toString);
 
@@ -65,7 +65,7 @@ final class Blame {
         return List.copyOf(offenders);
     }
 
-    /** Adds an offender for each control plane whose vital keys exceed {@code maxBytes}, growing or not. */
+    /** Also blames each control plane's Leases and endpoints, if together they exceed {@code maxBytes}. */
     static List<Offender> withVitalKeyOffenders(List<Offender> known, Usage now, long maxBytes) {
         Stream<Offender> added = now.vitalScopes().stream()
                 .filter(scope -> now.bytes(scope, true) > maxBytes)

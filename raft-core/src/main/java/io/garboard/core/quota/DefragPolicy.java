@@ -17,7 +17,10 @@ public final class DefragPolicy {
         REWRITE
     }
 
-    /** Longer than two of kube-apiserver's compaction intervals, since pages freed by compaction are soon reused. */
+    /**
+     * How long 10% of the file must stay free before it is reclaimed. This exceeds two of kube-apiserver's compaction
+     * intervals, since pages freed by a compaction are soon reused.
+     */
     private static final long LASTING_NANOS = TimeUnit.MINUTES.toNanos(11);
 
     private static final long SETTLED_NANOS = TimeUnit.SECONDS.toNanos(30);

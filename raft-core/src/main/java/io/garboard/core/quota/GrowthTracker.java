@@ -20,7 +20,7 @@ public final class GrowthTracker {
     /** A measuring period ends at a compaction, or after this time: just over kube-apiserver's compaction interval. */
     private static final long PERIOD_NANOS_MAX = TimeUnit.MINUTES.toNanos(6);
 
-    /** The number of initial measuring periods that set the usual write rates, even without a compaction. */
+    /** The usual write rates are learned from this many initial periods, even if no compaction ends them. */
     private static final int FIRST_PERIODS = 4;
 
     /**
@@ -44,7 +44,7 @@ public final class GrowthTracker {
             return new Review(limits, 0, false, Long.MIN_VALUE, 0, 0, 0, 0, List.of());
         }
 
-        /** Returns the usage at which writes must wait for the next review. */
+        /** Returns the usage at which writes must wait until the growth has been measured again. */
         public long nextBytes() {
             if (usedBytes < limits.limit()) {
                 return usedBytes < limits.trackingStartBytes() ? limits.trackingStartBytes() : limits.limit();
@@ -73,12 +73,12 @@ public final class GrowthTracker {
     private final WriteRates churn;
     private final WriteRates updates;
 
-    /** The offenders of the last two periods, with the period in which each was last seen. */
+    /** The key groups recently blamed for growth, with the last measuring period in which each was blamed. */
     private final Map<Offender, Long> recentOffenders = new HashMap<>();
 
     private final UsualPeak garbage = new UsualPeak();
 
-    /** The usual peak of the history and deleted keys that count towards the ceilings. */
+    /** The usual peak size of history and deleted keys, without the part that is exempt from the limits. */
     private final UsualPeak chargedGarbage = new UsualPeak();
 
     private Review last;
@@ -99,7 +99,7 @@ public final class GrowthTracker {
         this.last = Review.none(limits);
     }
 
-    /** Samples the usage, unblocks the offenders that have shrunk, and adds new ones if the limit is exceeded. */
+    /** Measures the usage, unblocks key groups that have shrunk, and blames growing ones if over the limit. */
     public Review review(long usedBytes, boolean exceeded, long compactRevision, long nowNanos, List<Offender> known) {
         if (period == 0 && compactRevision > 0) {
             // Compacted history may not show the usual rates, and the first period is incomplete, so learn for longer.

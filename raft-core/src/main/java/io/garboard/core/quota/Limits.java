@@ -5,11 +5,11 @@ import io.garboard.core.task.HeapBudget;
 /**
  * The thresholds of one quota or memory limit, in bytes.
  *
- * @param limit the usage at which the writes of offenders are refused
- * @param createCeiling the usage at which everyone's new keys are refused
- * @param updateCeiling the usage at which everyone's updates are refused
+ * @param limit the usage at which writes to the key groups blamed for the growth are refused
+ * @param createCeiling the usage at which new keys are refused, except vital ones such as node Leases
+ * @param updateCeiling the usage at which updates are refused, except vital ones and those of terminating objects
  * @param cleanupCeiling the usage at which updates of terminating objects lose their exemption
- * @param reclaimableMax the most bytes awaiting compaction that do not count towards the create and update ceilings
+ * @param reclaimableMax up to this many bytes awaiting compaction do not count towards the create and update ceilings
  */
 public record Limits(long limit, long createCeiling, long updateCeiling, long cleanupCeiling, long reclaimableMax) {
 
@@ -25,7 +25,7 @@ public record Limits(long limit, long createCeiling, long updateCeiling, long cl
         return new Limits(limit, limit + reserve / 8 * 7, limit + reserve, 2 * limit + reserve / 2, limit);
     }
 
-    /** Returns the thresholds for a prefix quota, which counts no history and never refuses an update. */
+    /** Returns the thresholds for a prefix quota, which counts no history and has no ceiling for updates. */
     public static Limits ofPrefix(long quotaBytes, int reservePercent) {
         Limits quota = ofQuota(quotaBytes, reservePercent);
         return new Limits(quota.limit, quota.createCeiling, Long.MAX_VALUE, Long.MAX_VALUE, 0);
@@ -41,8 +41,8 @@ public record Limits(long limit, long createCeiling, long updateCeiling, long cl
     }
 
     /**
-     * Returns the size up to which the vital keys of one of several control planes stay exempt from refusal: half of
-     * the reserve for new keys.
+     * Returns the size up to which one control plane's Leases and endpoints stay writable, if several control planes
+     * share the store: half of the reserve for new keys, but at least {@link #stepBytes}.
      */
     long vitalBytesMax() {
         return Math.max(stepBytes(), (createCeiling - limit) / 2);
@@ -59,8 +59,8 @@ public record Limits(long limit, long createCeiling, long updateCeiling, long cl
     }
 
     /**
-     * Returns the minimum growth of an offender: two thirds of the distance from {@link #trackingStartBytes} to the limit, or
-     * half of the remaining room if that is less, but at least 1/64 of the limit.
+     * Returns the minimum growth for which a group of keys is blamed: 1/12 of the limit, or half of the room left for
+     * new keys if that is less, but at least 1/64 of the limit.
      */
     long offenceBytes(long usedBytes) {
         return Math.max(Math.max(1, limit / 64), Math.min(limit / 12, (createCeiling - usedBytes) / 2));

@@ -37,7 +37,7 @@ public final class MemoryLimit {
         return ((containerMib + 127) / 128 * 128) << 20;
     }
 
-    /** Estimates the heap for a command's tombstones as 1.2 times their keys' index size; 0 for a small deletion. */
+    /** Estimates the heap that the command's deletions need; 0 if they are few or the key index is small. */
     public long deletionBytes(Command command) {
         if (store.indexHeapBytes() <= heap.usableBytes() / 16) {
             return 0;

@@ -23,7 +23,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class QuotaStore {
 
-    /** The key of the quota state's row in the meta table. */
     public static final String ROW_KEY = "garboardQuota";
 
     private static final byte[] ROW = ROW_KEY.getBytes(StandardCharsets.US_ASCII);

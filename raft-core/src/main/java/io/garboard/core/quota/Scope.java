@@ -14,7 +14,7 @@ record Scope(String controlPlane, String resource, String namespace, String name
 
     static final Scope ETCD_LEASES = new Scope("", "etcd leases", "", "");
 
-    /** The pseudo-resource that stands for all {@linkplain #isVital vital} keys of a control plane. */
+    /** The pseudo-resource that stands for all keys that keep a control plane alive; see {@link #isVital}. */
     private static final String VITAL_KEYS = "the Leases and endpoints";
 
     private static final Set<String> API_SERVER_STATE = Set.of("masterleases", "peerserverleases", "ranges");
@@ -75,7 +75,7 @@ record Scope(String controlPlane, String resource, String namespace, String name
                 || (SERVICE_PARTS.contains(resource) && namespace.equals("default") && name.equals("kubernetes"));
     }
 
-    /** Returns the next wider scope whose refusal includes this scope's updates or creates; null if there is none. */
+    /** Returns the enclosing scope, for updates or else for creates; null if no wider refusal covers this scope. */
     @Nullable
     Scope parent(boolean update) {
         if (controlPlane.isEmpty() || resource.isEmpty() || isVital(update) || isAllVitalKeys()) {

@@ -21,7 +21,7 @@ public final class Usage {
 
     private static final int SCOPES_MAX = 1024;
 
-    /** The most updates that starting or deleting a Pod normally takes. */
+    /** The number of updates that is still normal for starting or deleting a Pod. */
     private static final int LIFECYCLE_VERSIONS = 4;
 
     enum Measure {
@@ -34,8 +34,8 @@ public final class Usage {
         /** The older versions of live keys. */
         HISTORY(true),
         /**
-         * The history that can make a scope an offender. Parent scopes omit keys with few versions, since a mass
-         * deletion of objects leaves such keys everywhere.
+         * The older versions of live keys, as counted to assign blame. Sums over wider scopes omit keys with few
+         * versions, since a mass deletion of objects leaves such keys everywhere.
          */
         REWRITTEN(true),
         /** The bytes added by recent updates of live keys, except for a new key's first few updates. */
@@ -53,7 +53,7 @@ public final class Usage {
         }
     }
 
-    /** The size of one control plane's vital keys: in total, and the older versions of live keys alone. */
+    /** The size of one control plane's Leases and endpoints: in total, and the older versions of live keys alone. */
     private record VitalBytes(long bytes, long historyBytes) {
         static final VitalBytes NONE = new VitalBytes(0, 0);
 
@@ -196,7 +196,10 @@ public final class Usage {
         return sums(measure).getOrDefault(scope, 0L);
     }
 
-    /** Returns the scope's size as used to decide whether it has shrunk enough to stop being an offender. */
+    /**
+     * Returns the size of the scope's history or, if {@code updates} is false, of its live and deleted keys. For the
+     * scope of all Leases and endpoints, always returns the total size.
+     */
     long bytes(Scope scope, boolean updates) {
         if (scope.isAllVitalKeys()) {
             return vitalScopes.getOrDefault(scope, VitalBytes.NONE).bytes();
@@ -210,7 +213,7 @@ public final class Usage {
                 : bytes(Measure.HISTORY, scope);
     }
 
-    /** Returns one scope of vital keys for each control plane that has such keys. */
+    /** Returns, for each control plane that has Leases or endpoints, the scope that stands for all of them. */
     Set<Scope> vitalScopes() {
         return vitalScopes.keySet();
     }

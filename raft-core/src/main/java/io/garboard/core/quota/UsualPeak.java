@@ -8,7 +8,7 @@ import java.util.List;
 final class UsualPeak {
     private static final int PERIODS = 12;
 
-    /** Starts with two zeros, so that a single spike cannot become the median. */
+    /** The peaks of past periods. Starts with two zeros, so that a single spike cannot become the median. */
     private final Deque<Long> peaks = new ArrayDeque<>(List.of(0L, 0L));
 
     private long peak;

@@ -8,7 +8,7 @@ import io.garboard.etcd.rpc.TxnRequest;
 import java.util.List;
 
 /**
- * An upper bound on the storage and heap that a command adds.
+ * A generous estimate of the storage and heap that a command adds.
  *
  * @param storageBytes as etcd counts: 256 bytes for a put besides its key and value, 64 for a lease
  * @param heapBytes the growth of the key index and the leases

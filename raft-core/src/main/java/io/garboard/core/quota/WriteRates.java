@@ -12,7 +12,7 @@ import java.util.function.Predicate;
  */
 final class WriteRates {
 
-    /** The allowance for the last two periods together: 1.5 times the busiest earlier period for each. */
+    /** Writes in the last two periods together count as normal up to this multiple of the usual bytes per period. */
     private static final int USUAL_PERIODS = 3;
 
     /** The factor applied to the usual write rates after each period. It halves them in about a day. */
@@ -47,7 +47,7 @@ final class WriteRates {
         current = new HashMap<>();
     }
 
-    /** Ends a period without a compaction. The excess accumulates, as only compaction shows a rate is sustainable. */
+    /** Ends a period that had no compaction. Its writes do not become the usual rate, and any excess accumulates. */
     void endUncompactedPeriod() {
         previous.forEach((scope, bytes) -> {
             long excess = bytes - allowedBytes(scope) / 2;

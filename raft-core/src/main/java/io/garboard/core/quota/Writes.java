@@ -44,7 +44,7 @@ public final class Writes {
         return false;
     }
 
-    /** Returns whether this is the comparison in a kube-apiserver update, which must conflict if the key is gone. */
+    /** Returns whether the comparison requires a specific mod revision of the key, so that the key must exist. */
     private static boolean requiresKey(Compare compare, ByteString key) {
         return compare.getTarget() == Compare.CompareTarget.MOD
                 && compare.getResult() == Compare.CompareResult.EQUAL

@@ -54,7 +54,10 @@ final class CandidateRole extends Role {
         core.send(new VoteRequest(core.id(), voter, term, preVote, log.lastIndex(), log.lastTerm(), reason == null));
     }
 
-    /** Also breaks ties between pre-candidates, which would split the vote: the newer log wins, then the lower ID. */
+    /**
+     * Handles a vote request. If two pre-candidates have equal logs, the one with the higher ID withdraws, so that they
+     * do not split the vote.
+     */
     @Override
     public void on(VoteRequest request) {
         super.on(request);

@@ -55,7 +55,7 @@ public final class Entry {
         return Long.hashCode(index * 31 + term);
     }
 
-    /** Omits the data, which may contain clients' values. */
+    /** Describes the entry without its data, which may contain clients' values. */
     @Override
     public String toString() {
         return index + "@" + term + (type == EntryType.NORMAL ? "" : " " + type) + " " + data.length + "B";

@@ -17,7 +17,6 @@ public enum EntryType {
         return code;
     }
 
-    /** Returns the type with this code, or throws {@link IllegalArgumentException} if there is none. */
     public static EntryType ofCode(byte code) {
         return switch (code) {
             case 0 -> NORMAL;

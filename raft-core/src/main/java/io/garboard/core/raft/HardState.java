@@ -11,10 +11,8 @@ package io.garboard.core.raft;
  */
 public record HardState(long term, long votedFor, long commitIndex, LogPosition missing) {
 
-    /** The state of a new member. */
     public static final HardState INITIAL = new HardState(0, 0, 0);
 
-    /** Creates the state of a member that has lost no entries. */
     public HardState(long term, long votedFor, long commitIndex) {
         this(term, votedFor, commitIndex, LogPosition.START);
     }

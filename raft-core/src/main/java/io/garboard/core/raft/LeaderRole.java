@@ -19,10 +19,10 @@ final class LeaderRole extends Role {
     /** A removed leader keeps leading for this many ticks, without counting itself (Raft thesis, section 4.2.2). */
     private static final int TICKS_AFTER_REMOVAL = 2;
 
-    /** A follower that is silent for this many ticks may have been refused a connection, and begun an election. */
+    /** After this many silent ticks, a follower may already be campaigning, if its reconnect here was refused. */
     private static final int DOUBT_TICKS = 3;
 
-    /** The election timeouts between transfer attempts by a leader whose fsync hangs. No backoff applies to them. */
+    /** The fixed delay, in election timeouts, between transfer attempts by a leader whose fsync hangs. */
     private static final int HUNG_RETRY_ELECTIONS = 3;
 
     private static final byte[] NO_COMMANDS = {};
@@ -42,7 +42,6 @@ final class LeaderRole extends Role {
     private boolean commitUnsent;
 
     private int ticks;
-    /** The commit index at the last tick. */
     private long commitIndexAtTick;
 
     private int ticksSinceRemoved;
@@ -175,7 +174,10 @@ final class LeaderRole extends Role {
                 && (type != EntryType.CONFIG || (hasCommittedInTerm() && appliesInTime()));
     }
 
-    /** Returns whether applying keeps up. If not, a membership change would block proposals until it catches up. */
+    /**
+     * Returns whether all entries committed by the last tick are applied. If not, a membership change would block
+     * proposals until applying catches up.
+     */
     private boolean appliesInTime() {
         return core.log().appliedIndex() >= commitIndexAtTick;
     }
@@ -187,7 +189,6 @@ final class LeaderRole extends Role {
         return index;
     }
 
-    /** Whether {@link #flush} has something to send. */
     boolean hasUnsent() {
         return entriesUnsent || commitUnsent;
     }
@@ -292,7 +293,8 @@ final class LeaderRole extends Role {
             return;
         }
         progress.heardFrom();
-        // Heartbeats for reads cause one resend per tick at most, or a slow follower would get its backlog per read.
+        // Resend at most once per tick for the heartbeats that confirm reads. Otherwise every read would resend a slow
+        // follower's missing entries.
         if (progress.takeResendPermit() || response.readContext() == 0) {
             resend(response.from(), progress);
         }
@@ -360,7 +362,6 @@ final class LeaderRole extends Role {
                 && progress.match() >= commitIndexAtTick;
     }
 
-    /** Starts a leadership transfer, and returns whether it was started. */
     boolean transferLeadership(long toMemberId, LeadershipMove reason) {
         if (reason == LeadershipMove.SLOW_DISK && mayPropose(EntryType.NORMAL)) {
             // Test the followers' disks with an empty entry: they may have stalled since the last one.

@@ -65,7 +65,10 @@ final class LeadershipTransfer {
         }
     }
 
-    /** Tells the successor to campaign if it has caught up. */
+    /**
+     * Tells the successor to campaign if it has caught up. If the reason is a slow disk, a quorum of the other voters
+     * must also have working disks.
+     */
     void completeIfCaughtUp() {
         Progress progress = successorId == 0 ? null : replication.progress(successorId);
         if (progress != null

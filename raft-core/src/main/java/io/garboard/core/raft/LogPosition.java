@@ -1,6 +1,6 @@
 package io.garboard.core.raft;
 
-/** A position in the log, identified by the index and term of the entry before it. */
+/** The index and term of a log entry, which usually marks the end of a log or of a snapshot. */
 public record LogPosition(long index, long term) {
 
     /** The position before the first entry. */

@@ -38,7 +38,6 @@ public record Membership(List<Long> voters, List<Long> learners) {
         return isVoter(memberId) || isLearner(memberId);
     }
 
-    /** How many voters make a majority. */
     public int quorum() {
         return voters.size() / 2 + 1;
     }

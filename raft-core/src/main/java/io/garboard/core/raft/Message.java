@@ -15,7 +15,6 @@ public sealed interface Message {
 
     long term();
 
-    /** Calls the handler's method for this kind of message. */
     void deliverTo(Handler handler);
 
     /** A visitor with one method for each message type. */
@@ -125,7 +124,6 @@ public sealed interface Message {
             boolean receivingSnapshot)
             implements Message {
 
-        /** Creates the response of a follower that is not receiving a snapshot. */
         public AppendResponse(
                 long from, long to, long term, boolean accepted, long index, long hintIndex, long hintTerm) {
             this(from, to, term, accepted, index, hintIndex, hintTerm, false);
@@ -239,8 +237,8 @@ public sealed interface Message {
     }
 
     /**
-     * Reports that a {@link ProposeRequest} was not appended and never will be, because its receiver does not lead in
-     * that term or has no room. Handled by the {@code node} package.
+     * Reports that a {@link ProposeRequest} was not appended and never will be: its receiver no longer leads or had no
+     * room for it in time, or it was never sent. Handled by the {@code node} package.
      */
     record ProposalDropped(long from, long to, long term, long sequence) implements Message {
         @Override

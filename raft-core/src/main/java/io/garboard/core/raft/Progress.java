@@ -225,7 +225,8 @@ final class Progress {
             return false;
         }
         if (hintIndex < match) {
-            // The follower has lost acknowledged entries. If this response is only stale, the next corrects match.
+            // The follower has lost acknowledged entries. If this response is merely stale, the next one restores the
+            // match index.
             match = 0;
         }
         startProbing(isProbing() ? Math.min(rejectedIndex, hintIndex + 1) : match + 1);

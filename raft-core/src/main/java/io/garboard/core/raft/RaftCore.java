@@ -78,7 +78,6 @@ public final class RaftCore {
         }
     }
 
-    /** Processes a message addressed to this member. */
     public void step(Message message) {
         check(message.to() == id(), "a message for another member");
         if (message instanceof SnapshotReady snapshot) {
@@ -89,8 +88,8 @@ public final class RaftCore {
     }
 
     /**
-     * Appends an entry if this member leads, and no leadership transfer or membership change is in progress. A
-     * membership change also requires a committed entry of this term.
+     * Appends an entry if this member leads as a voter, and no leadership transfer or membership change is in progress.
+     * A membership change also requires that an entry of this term is committed, and that applying keeps up.
      *
      * @param data retained, not copied
      * @return the index of the entry, which has the current term; 0 if the proposal was refused
@@ -415,7 +414,6 @@ public final class RaftCore {
         return missing;
     }
 
-    /** Returns whether a snapshot is being installed. */
     boolean isInstalling() {
         return installation.isUnderWay();
     }
@@ -449,9 +447,9 @@ public final class RaftCore {
     }
 
     /**
-     * Returns the votes needed to elect this member: a quorum, or more if its disk has lost entries. No holder of a
-     * lost entry votes for it, so the number is chosen such that the remaining voters and this member are a minority.
-     * Winning then proves that the entry was not committed.
+     * Returns the votes needed to elect this member: a quorum, or more if its disk has lost entries. A voter that has a
+     * lost entry refuses its vote. So enough votes are required that this member and the voters that did not grant one
+     * are a minority, which proves that the entry was not committed.
      */
     int votesNeeded() {
         int voters = membership.voters().size();

@@ -226,12 +226,10 @@ final class RaftLog {
         }
     }
 
-    /** Whether the log holds a change of membership that has not taken effect. */
     boolean hasUnappliedConfig() {
         return !unappliedConfigs.isEmpty();
     }
 
-    /** Returns whether a membership change is committed, but not yet applied. */
     boolean hasCommittedUnappliedConfig() {
         return !unappliedConfigs.isEmpty() && unappliedConfigs.getFirst() <= commitIndex;
     }

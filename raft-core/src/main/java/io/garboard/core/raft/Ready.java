@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>Call {@link RaftCore#persisted}.
  *   <li>Send {@code messagesAfterPersist}.
  *   <li>If there is a {@code snapshot}, install it once all earlier entries are applied, reset the WAL to start after
- *       it, and call {@link RaftCore#snapshotInstalled}. Nothing is committed meanwhile.
+ *       it, and call {@link RaftCore#snapshotInstalled}. No entries are handed out to apply meanwhile.
  *   <li>Apply {@code committed}, and complete {@code readStates} once their index is applied.
  * </ol>
  *
@@ -56,8 +56,8 @@ public record Ready(
      * Collects output for the next {@link Ready}, and remembers the last hard state handed out, to decide which
      * messages must wait for the fsync. Confined to the thread of {@link RaftCore}.
      *
-     * <p>Invariant: no message is sent before the state that it reports is durable. If the term or vote changed, all
-     * messages of that {@code Ready} wait. An acknowledgment of entries ({@link Message#needsDurableLog}) always waits.
+     * <p>If the term or vote changed, all messages go into {@link Ready#messagesAfterPersist}, since a crash could
+     * still undo the change. An acknowledgment of entries ({@link Message#needsDurableLog}) always goes there.
      */
     static final class Builder {
 

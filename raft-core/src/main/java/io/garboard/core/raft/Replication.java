@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /** Replicates the leader's log to the other members (Raft paper, section 5.3). */
 final class Replication {
 
-    /** The election timeouts allowed for installing a snapshot. A large one takes minutes, and failures are rare. */
+    /** The time allowed for installing a snapshot, in election timeouts. A large snapshot takes minutes. */
     private static final int SNAPSHOT_TIMEOUT_ELECTIONS = 300;
 
     private final RaftCore core;
@@ -115,7 +115,7 @@ final class Replication {
         return true;
     }
 
-    /** Snapshots are expensive, so only reachable members get one. */
+    /** Requests a snapshot for the member, unless it has been silent or is already processing one. */
     private void needSnapshot(long memberId, Progress progress) {
         if (progress.isActive() && progress.awaitSnapshot()) {
             core.needSnapshot(memberId);
@@ -130,7 +130,7 @@ final class Replication {
                 core.id(), memberId, core.term(), start, log.term(start), List.of(), log.commitIndex()));
     }
 
-    /** Sends every member the new commit index, together with any entries that it lacks. */
+    /** Sends the new commit index, with any unsent entries, to each member whose replication is not paused. */
     void announceCommit() {
         RaftLog log = core.log();
         long index = log.commitIndex();

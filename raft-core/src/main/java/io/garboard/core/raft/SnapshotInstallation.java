@@ -54,7 +54,6 @@ final class SnapshotInstallation {
         return untaken;
     }
 
-    /** Marks the installation as finished, and returns the installed snapshot. */
     SnapshotInstall end() {
         SnapshotInstall installed = Objects.requireNonNull(snapshot, "no snapshot is being installed");
         snapshot = null;

@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Installs backends built from snapshots, and completes repairs, in a running member. Uses {@link Swap}. Thread-safe.
  *
- * <p>From the swap until the WAL is reset, the backend is ahead of the WAL, and the install is {@link #unfinished}. No
- * further backend may be built meanwhile, because after a crash, startup would mistake it for a complete one.
+ * <p>From the swap until the WAL is reset, the backend is ahead of the WAL, and the install is {@link #unfinished}. Do
+ * not build another backend meanwhile: after a crash, startup would mistake a partly built backend for a complete one.
  */
 public final class BackendInstaller {
 
@@ -52,7 +52,6 @@ public final class BackendInstaller {
         return dir.path(Name.SNAP);
     }
 
-    /** Opens the member's current backend. */
     public StateMachineStorage open() throws StorageException {
         return backends.open(dir.path(Name.STORAGE));
     }
@@ -91,14 +90,14 @@ public final class BackendInstaller {
         replaceable = on;
     }
 
-    /** Returns whether the current backend replaces a corrupt one, and has not caught up with it yet. */
+    /** Returns whether the backend is being rebuilt after corruption, and has not regained its former state yet. */
     public boolean isRebuilding() {
         return rebuilding;
     }
 
     /**
-     * Keeps a copy of the WAL, which is about to lose entries. The copy outlasts the repair, because if every member
-     * has lost those entries, the cluster continues without them.
+     * Keeps a copy of the WAL before a repair drops entries from it. The copy is kept even after the repair, because if
+     * every member has lost those entries, the cluster continues without them.
      */
     void keepWal() throws IOException {
         var unused = swap.copyWal(false);
@@ -121,7 +120,7 @@ public final class BackendInstaller {
         }
     }
 
-    /** Returns the position of an installed snapshot for which the WAL may not be reset yet; null if there is none. */
+    /** Returns the position of a snapshot whose install awaits the WAL reset or {@link #finish}; null if none. */
     public @Nullable AppliedPosition unfinished() {
         return unfinished;
     }

@@ -14,8 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Manages the files of incoming snapshots. Opening one deletes all others. Until then, files left by an earlier process
- * are kept while they are ahead of the applied index.
+ * Manages the files of incoming snapshots. Opening one for writing deletes all others. Until then, files left by an
+ * earlier process are kept while they are ahead of the applied index.
  *
  * <p>Thread-safe, but each file must be used by one thread at a time. Methods may block on disk I/O.
  */
@@ -95,7 +95,7 @@ final class IncomingFiles {
         }
     }
 
-    /** Deletes an earlier process's files up to {@code appliedIndex}. Newer ones stay, so a transfer can resume. */
+    /** Deletes the snapshot files left by an earlier process whose index is at most {@code appliedIndex}. */
     void deleteLeftOvers(long appliedIndex) throws IOException {
         synchronized (leftOvers) {
             for (String name : List.copyOf(leftOvers)) {

@@ -53,7 +53,7 @@ public final class IncomingSnapshots {
             return true;
         }
 
-        /** Reports whether a snapshot is being received or loaded. Called under a lock, so it must not block. */
+        /** Reports whether a snapshot is being received, loaded or installed. Called under a lock; must not block. */
         void busy(boolean on);
 
         /** Tells the Raft loop that a snapshot is ready to be installed. */
@@ -247,7 +247,7 @@ public final class IncomingSnapshots {
 
     // ---- every second ----
 
-    /** Returns whether the current backend replaces a corrupt one, and has not caught up with it yet. */
+    /** Returns whether the backend is being rebuilt after corruption, and has not regained its former state yet. */
     public boolean isRebuilding() {
         return installer.isRebuilding();
     }
@@ -308,7 +308,7 @@ public final class IncomingSnapshots {
         }
     }
 
-    /** Returns the position of an installed snapshot for which the WAL may not be reset, or null. Call at startup. */
+    /** Returns the position of an installed snapshot that may still be ahead of the WAL, or null. Call at startup. */
     public @Nullable AppliedPosition aheadOfLog() {
         return installer.unfinished();
     }

@@ -31,8 +31,8 @@ import org.slf4j.LoggerFactory;
  * Sends snapshots to other members. Copies a consistent view of the backend to a file at the speed of the local disk,
  * closes the view, and then sends the file at each receiver's pace.
  *
- * <p>Receivers share an existing file. It is deleted once all of them have it. After a failure it is kept for a while,
- * so that the transfer can resume.
+ * <p>Receivers share an existing file if it is recent enough. The file is deleted when its last transfer ends. If that
+ * transfer failed, the file is kept for another minute, so that the transfer can resume.
  *
  * <p>{@link #send} is thread-safe. Copying and bookkeeping run on the worker.
  */
@@ -63,7 +63,7 @@ public final class OutgoingSnapshots implements SnapshotSender {
         final SnapshotMetadata metadata;
         final long sizeBytes;
         int receivers;
-        /** The number of transfers started, by which a delayed deletion detects that the file was used again. */
+        /** The number of transfers started. A scheduled deletion is skipped if this number has changed. */
         int uses;
 
         StoredSnapshot(Path path, SnapshotMetadata metadata, long sizeBytes) {

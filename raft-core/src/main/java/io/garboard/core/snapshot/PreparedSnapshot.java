@@ -7,7 +7,7 @@ import io.garboard.core.storage.AppliedPosition;
 
 /**
  * A snapshot that is ready to be installed: its backend is built and closed, and its key index and leases are loaded.
- * {@code fromMemberId} sent it in {@code leaderTerm}.
+ * The member {@code fromMemberId} sent the snapshot as the leader of term {@code leaderTerm}.
  */
 public record PreparedSnapshot(
         long fromMemberId, long leaderTerm, SnapshotMetadata metadata, LoadedKeySpace keySpace, LeaseTable leases) {

@@ -37,7 +37,7 @@ final class SnapshotBuilder {
     }
 
     /**
-     * Builds a backend in {@code backend.next}, replacing any content. On return, the backend is durable and closed.
+     * Builds a backend in {@code engine.next}, replacing any content. On return, the backend is durable and closed.
      *
      * @param walId the ID of the WAL that the backend belongs to; empty for none
      * @throws CorruptSnapshotException if the file is corrupt or incomplete
@@ -64,7 +64,7 @@ final class SnapshotBuilder {
             throws IOException, StorageException {
         BackendLoader loader = new BackendLoader(backend, Runnable::run);
         RowDecoder rows = new RowDecoder((table, key, value) -> {
-            // Skip the sender's member-local rows, which it may have failed to delete or, if older, not recognized.
+            // Skip rows that belong only to the sending member. A sender on an older release may include them.
             if (!LocalRows.contains(table, key)) {
                 loader.put(table, key, value);
             }

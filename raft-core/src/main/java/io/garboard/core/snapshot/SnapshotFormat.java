@@ -52,7 +52,7 @@ final class SnapshotFormat {
 
     static final int SHA256_BYTES = 32;
 
-    /** No valid key is longer, so a greater length indicates corruption. */
+    /** The maximum length of a key. A greater length indicates corruption. */
     static final int KEY_BYTES_MAX = 64 << 20;
 
     static final int VALUE_BYTES_MAX = 1 << 30;

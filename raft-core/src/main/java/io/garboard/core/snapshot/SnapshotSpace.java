@@ -12,7 +12,7 @@ public final class SnapshotSpace {
         return sizeBytes + RESERVE_BYTES;
     }
 
-    /** Returns the space for the snapshot file, and for a backend built from it with partly filled pages. */
+    /** Returns the free space needed for the snapshot file, the backend built from it, and a WAL segment. */
     public static long toReceive(long sizeBytes) {
         return sizeBytes + sizeBytes * 3 / 2 + RESERVE_BYTES;
     }

@@ -83,7 +83,6 @@ final class SnapshotWriter {
         }
     }
 
-    /** Starts a table, to which the following rows belong. */
     void table(Table next) throws IOException {
         endTable();
         table = next.name();

@@ -21,7 +21,6 @@ public record AppliedPosition(long index, long term) {
     private static final byte[] INDEX = "consistent_index".getBytes(US_ASCII);
     private static final byte[] TERM = "term".getBytes(US_ASCII);
 
-    /** Reads the position from the view's meta table. */
     public static AppliedPosition of(ReadView view) throws StorageException {
         return new AppliedPosition(number(view.get(Tables.META, INDEX)), number(view.get(Tables.META, TERM)));
     }

@@ -125,7 +125,7 @@ final class BackendLock {
         return lastSize;
     }
 
-    /** Returns whether a replacement is pending. Long readers must check every few milliseconds, and release. */
+    /** Returns whether the backend is to be replaced. Long-running readers must poll this, and release it if so. */
     boolean isLocked() {
         return locked;
     }
@@ -153,7 +153,7 @@ final class BackendLock {
     /**
      * Locks the backend, and waits until all readers have released it.
      *
-     * @param mayWait false if there are no other threads to close an open reader, which is then an error
+     * @param mayWait if false, an open reader causes an exception, because no other thread exists to close it
      */
     void lock(boolean mayWait) {
         locked = true;

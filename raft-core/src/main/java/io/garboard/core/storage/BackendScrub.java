@@ -21,7 +21,7 @@ public final class BackendScrub {
     /** How often {@link #tick} is to be called. */
     public static final long TICK_MILLIS = 1_000;
 
-    /** At this rate, scanning a gigabyte takes about a quarter of an hour. */
+    /** The number of bytes to read per tick. At this rate, a gigabyte takes about a quarter of an hour. */
     private static final long BYTES_PER_TICK = 1 << 20;
 
     /** The pause between two full scans of the backend. */
@@ -35,7 +35,7 @@ public final class BackendScrub {
     private volatile boolean reading;
     private volatile boolean stopped;
 
-    // The state of the current pass. Chunks are read one at a time, and the volatile "reading" flag publishes it.
+    // The state of the current pass. One chunk is read at a time; the volatile "reading" makes the changes visible.
     private int table;
     private byte[] from = FIRST;
     private long rows;
@@ -125,7 +125,7 @@ public final class BackendScrub {
         }
     }
 
-    /** Reads about {@code bytes} of a table. Returns the unused bytes, which are positive only at the table's end. */
+    /** Reads about {@code bytes} of a table. Returns the budget left, which is positive only at the table's end. */
     private long read(BackendView view, Table rowsOf, long bytes) throws StorageException {
         long left = bytes;
         try (RowCursor cursor = view.view().scan(rowsOf, from, null)) {

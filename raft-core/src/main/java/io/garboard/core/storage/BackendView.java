@@ -4,7 +4,7 @@ import io.garboard.spi.storage.ReadView;
 import io.garboard.spi.storage.StorageException;
 
 /**
- * A view of the backend without the pending rows, for full scans. It shows exactly the state as of {@link #applied}.
+ * A view of the backend without the buffered writes, for full scans. It shows exactly the state as of {@link #applied}.
  * Confined to one thread, which must check {@link #isReplacementPending} every few milliseconds.
  */
 public final class BackendView implements AutoCloseable {
@@ -37,7 +37,7 @@ public final class BackendView implements AutoCloseable {
         return applied;
     }
 
-    /** Returns whether the backend is about to be replaced, so that the member is blocked until this view closes. */
+    /** Returns whether the backend is about to be replaced. If so, the member is blocked until this view closes. */
     public boolean isReplacementPending() {
         return backendLock.isLocked();
     }
@@ -54,7 +54,7 @@ public final class BackendView implements AutoCloseable {
         }
     }
 
-    /** Returns whether the backend has table digests. One in data format 1 has none, and cannot be verified. */
+    /** Returns whether the backend has readable table digests. A backend in data format 1 has none. */
     public boolean hasDigests() throws StorageException {
         return TableDigests.read(view()) != null;
     }

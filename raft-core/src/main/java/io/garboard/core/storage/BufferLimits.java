@@ -5,7 +5,7 @@ package io.garboard.core.storage;
  *
  * @param rowsMax the number of rows at which the current batch is full
  * @param sizeBytesMax the size of keys and values at which the current batch is full
- * @param frozenMax the number of closed batches that may wait for the backend before the buffer is full
+ * @param frozenMax the buffer is full while more than this number of batches wait to be committed
  */
 public record BufferLimits(int rowsMax, long sizeBytesMax, int frozenMax) {
 

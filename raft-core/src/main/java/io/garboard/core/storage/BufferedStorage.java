@@ -67,7 +67,7 @@ public final class BufferedStorage implements RowWriter, AutoCloseable {
         pending.applied(new AppliedPosition(index, term));
     }
 
-    /** Returns the last applied entry, whose rows may still be pending. Thread-safe. */
+    /** Returns the last applied entry, whose rows may not be committed to the backend yet. Thread-safe. */
     public AppliedPosition applied() {
         return pending.applied();
     }
@@ -96,7 +96,7 @@ public final class BufferedStorage implements RowWriter, AutoCloseable {
         return durableIndex;
     }
 
-    /** Sets the last index that the WAL has fsynced. Rows of later entries are not committed yet. Thread-safe. */
+    /** Sets the last index that the WAL has fsynced. Backend commits of later entries wait. Thread-safe. */
     public void walDurable(long index) {
         walIndex = index;
     }
@@ -107,8 +107,8 @@ public final class BufferedStorage implements RowWriter, AutoCloseable {
     }
 
     /**
-     * Returns whether a compaction may delete more rows now. While the backend is busy, deletions only keep pace with
-     * the writes, which need the buffer space. Call on the apply loop.
+     * Returns whether a compaction may delete more rows now. While an earlier batch awaits its commit, the limit is two
+     * deletions per put, which leaves buffer space for client writes. Call on the apply loop.
      */
     public boolean hasRoomForCompaction() {
         return pending.isOnlyLive() || pending.hasFewDeletions();
@@ -161,7 +161,7 @@ public final class BufferedStorage implements RowWriter, AutoCloseable {
         return pending.isDirty();
     }
 
-    /** Commits one batch, on the commit loop. Skipped after a final failure, since batches must commit in order. */
+    /** Commits one batch, on the commit loop. Skipped after a permanent failure, as batches must commit in order. */
     private final class Commit implements BackendCommitLoop.Step {
         private final PendingRows.Batch frozen;
         private final int generation = backendGeneration;
@@ -286,7 +286,7 @@ public final class BufferedStorage implements RowWriter, AutoCloseable {
         return new RowReader(backendLock, pending.batches(), false);
     }
 
-    /** Opens a reader that waits if the backend has no free read view, since a committed command must not fail. */
+    /** Like {@link #read}, but waits if the backend has no free read view, since applying an entry must not fail. */
     public RowReader readWaiting() {
         return new RowReader(backendLock, pending.batches(), true);
     }
@@ -316,7 +316,7 @@ public final class BufferedStorage implements RowWriter, AutoCloseable {
         return pending.usedBytes();
     }
 
-    /** Opens a view for a long scan. Close it once {@link BackendView#isReplacementPending}. Thread-safe. */
+    /** Opens a view for a long scan. Close it when {@link BackendView#isReplacementPending} is true. Thread-safe. */
     public BackendView openBackendView() throws StorageException {
         return new BackendView(backendLock);
     }

@@ -20,12 +20,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Adds row checksums to any backend. Each value is followed by 4 big-endian bytes: its CRC32C, XORed with a hash of its
- * table and key. Every read verifies them, so a row that is corrupt, or found under another key, causes an error and is
- * never returned. As thread-safe as the wrapped backend.
+ * table and key. Reading a value verifies the checksum, so a value that is corrupt, or found under another key, causes
+ * an error and is never returned. As thread-safe as the wrapped backend.
  */
 public final class ChecksummedStorage extends ForwardingStorage {
 
-    /** The key of the meta row that marks a backend as having checksums. The first commit writes it. */
+    /** The key of the meta row that marks a backend as having checksums. {@link #of} writes the row. */
     private static final byte[] MARK = "row_checksums".getBytes(US_ASCII);
 
     private static final byte[] EMPTY = {};
@@ -42,9 +42,9 @@ public final class ChecksummedStorage extends ForwardingStorage {
     }
 
     /**
-     * Wraps a backend that is empty or has checksums. One that an earlier build filled without them is returned as is.
+     * Wraps a backend that is empty or already has checksums. A backend whose rows have no checksums is returned as is.
      *
-     * @throws StorageException if the backend cannot be read, in which case it is closed
+     * @throws StorageException if the backend cannot be read or written, in which case it is closed
      */
     public static StateMachineStorage of(StateMachineStorage backend) throws StorageException {
         boolean done = false;
@@ -69,7 +69,7 @@ public final class ChecksummedStorage extends ForwardingStorage {
         }
     }
 
-    /** Returns whether any table's first rows have a valid checksum, which shows that only the marker is corrupt. */
+    /** Detects checksums without the marker row, which may be corrupt, by testing the first rows of each table. */
     private static boolean hasChecksums(ReadView view) throws StorageException {
         Checksum checksum = new Checksum();
         for (Table table : Tables.ALL) {

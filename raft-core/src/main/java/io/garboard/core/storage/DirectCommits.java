@@ -9,14 +9,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Commits outside the {@link BackendCommitLoop}: at startup, and while a change of backend, a snapshot or a restore
- * fills a backend.
+ * Commits batches directly, without the {@link BackendCommitLoop}. Used at startup, and to fill a new backend from a
+ * snapshot, a backup or another backend.
  */
 public final class DirectCommits {
 
     private static final Logger LOG = LoggerFactory.getLogger(DirectCommits.class);
 
-    /** With exponential backoff, these retries take about ten seconds in total. */
+    /** The maximum number of retries of a commit. With exponential backoff, they take about ten seconds in total. */
     private static final int RETRIES = 10;
 
     private static final long FIRST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);

@@ -41,14 +41,14 @@ public final class LocalRows {
     }
 
     /**
-     * Deletes the local rows except the WAL ID, so that the next start reads and verifies every row. There must be no
-     * concurrent writer.
+     * Deletes the member-local rows except the WAL ID, so that the next start reads and verifies every row. Only logs a
+     * failure. There must be no concurrent writer.
      */
     public static void delete(StateMachineStorage backend) {
         deleteRows(backend, false);
     }
 
-    /** Frees the space of rows that other releases have left, such as their stored index. */
+    /** Deletes the member-local rows that other releases have left. Keeps the index checkpoint and the WAL ID. */
     public static void deleteAllButCheckpoint(StateMachineStorage backend) {
         deleteRows(backend, true);
     }

@@ -117,7 +117,6 @@ final class MergedCursor implements RowCursor {
         }
     }
 
-    /** The backend's rows within a range. */
     private record BackendSource(RowCursor cursor) implements Source {
 
         @Override

@@ -29,7 +29,7 @@ final class PendingRows {
 
     private final BufferLimits limits;
     private final Object lock = new Object();
-    /** Copy-on-write; replaced under {@link #lock}. */
+    /** The uncommitted batches, oldest first. Copy-on-write; replaced under {@link #lock}. */
     private volatile Batch[] batches;
 
     private Batch live;
@@ -81,7 +81,7 @@ final class PendingRows {
         return batches.length == 1;
     }
 
-    /** Returns false if too many batches await commit. True after a failure, which {@link #freeze} then throws. */
+    /** Returns whether more rows may be buffered. Also true after a failure, so that {@link #freeze} reports it. */
     boolean hasRoom() {
         synchronized (lock) {
             return batches.length - 1 <= limits.frozenMax() || failure != null;
@@ -129,7 +129,7 @@ final class PendingRows {
         }
     }
 
-    /** Records a final backend failure, which {@link #freeze} throws from now on. */
+    /** Records a permanent backend failure, which {@link #freeze} throws from now on. */
     void fail(StorageException failed) {
         synchronized (lock) {
             failure = failed;
@@ -193,7 +193,7 @@ final class PendingRows {
         private int rows;
         private int deletions;
         private boolean hasMetadata;
-        /** Written by the apply loop alone, read by any thread. */
+        /** The size of the batch's keys and values. Written only by the apply loop, and read by any thread. */
         private volatile long sizeBytes;
         /** The size of the backend's rows; set when this becomes the oldest batch. */
         private volatile long backendBytes;
@@ -239,7 +239,7 @@ final class PendingRows {
             return value == null && log != null ? log.get(key) : value;
         }
 
-        /** Adds what this batch holds in the range to {@code sources}, newest first. */
+        /** Adds this batch's rows in the key range to {@code sources}, with the newer source first. */
         void addSources(Table table, byte[] from, byte @Nullable [] to, List<MergedCursor.Source> sources) {
             if (to != null && Arrays.compareUnsigned(from, to) >= 0) {
                 return;
@@ -279,8 +279,8 @@ final class PendingRows {
     /**
      * An append-only array of rows with ascending keys.
      *
-     * <p>One thread appends, and any thread may read. A reader sees every append that happens-before its read, as
-     * through the publication of a revision, and possibly later ones.
+     * <p>One thread appends, and any thread may read. A reader sees every row that was appended before its read began,
+     * and possibly later ones.
      */
     static final class RowLog {
 

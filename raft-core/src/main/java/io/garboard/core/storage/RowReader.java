@@ -10,13 +10,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads pending and committed rows. Confined to one thread, and short-lived: never hold one across a network write.
+ * Reads buffered and committed rows. Confined to one thread, and short-lived: never hold one across a network write.
  *
- * <p>A reader sees every row written before it was opened, and possibly later ones. That is safe for callers that know
- * which rows they want, because a row of the key table is only ever replaced by an equivalent one. The pending batches
- * are captured before the backend view is opened, so any batch that is not captured is already in the view.
+ * <p>A reader sees every row written before it was opened, and possibly later ones. Looking up known revisions is still
+ * safe, because a row of the key table is only ever replaced by an equivalent one. The buffered batches are captured
+ * before the backend view is opened, so every earlier batch is already in the view.
  *
- * <p>The backend view is opened lazily, so looking up a pending row needs none.
+ * <p>The backend view is opened lazily, so looking up a buffered row needs none.
  */
 public final class RowReader implements AutoCloseable {
 
@@ -25,7 +25,7 @@ public final class RowReader implements AutoCloseable {
     private final boolean waits;
     private @Nullable ReadView view;
 
-    /** @param pending oldest first */
+    /** @param pending the batches that the backend has not committed yet, oldest first */
     RowReader(BackendLock backendLock, PendingRows.Batch[] pending, boolean waits) {
         this.waits = waits;
         this.backendLock = backendLock;

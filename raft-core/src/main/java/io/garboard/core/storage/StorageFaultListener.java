@@ -9,7 +9,7 @@ public interface StorageFaultListener {
     enum Decision {
         /** Retry the batch after a pause; none of it was applied. Not allowed after a CORRUPT failure. */
         RETRY,
-        /** Give up: no further batch is tried, and the apply loop is told at its next {@link BufferedStorage} call. */
+        /** Give up: no further batch is committed, and the next {@link BufferedStorage#rotate} throws the failure. */
         STOP
     }
 

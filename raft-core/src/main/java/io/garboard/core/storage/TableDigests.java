@@ -93,7 +93,7 @@ final class TableDigests {
         return sums[table.id()];
     }
 
-    /** Returns the size of the replicated rows. It is equal in every backend, and never exceeds the space used. */
+    /** Returns the logical size of the replicated rows: a lower bound on the space that any backend uses for them. */
     long rowBytes() {
         return sums[BYTES];
     }
@@ -109,7 +109,7 @@ final class TableDigests {
                 Tables.META, LocalRows.DIGESTS, row.put(SUMS_BYTES, highestKey).array());
     }
 
-    /** The hash of the cursor's current row. */
+    /** Returns the hash of the cursor's current row, or 0 if the row is not replicated. */
     static long hash(Table table, RowCursor row) throws StorageException {
         byte[] key = row.key();
         return isCovered(table, key) ? hash(table, key, table.equals(Tables.KEY) ? EMPTY : row.value()) : 0;

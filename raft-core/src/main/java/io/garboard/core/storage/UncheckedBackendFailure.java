@@ -3,8 +3,8 @@ package io.garboard.core.storage;
 import io.garboard.spi.storage.StorageException;
 
 /**
- * The cause of a {@link StorageException} that stands for a backend's unchecked exception or error. Unlike a failure that the
- * backend reports, it says nothing about the stored data, and one request may have provoked it.
+ * Wraps an unchecked exception or error from a backend, as the cause of a {@link StorageException}. Unlike a failure
+ * that the backend reports, it is no evidence of corrupt data, and a single request may have provoked it.
  */
 public final class UncheckedBackendFailure extends RuntimeException {
     private final Throwable thrown;
@@ -18,7 +18,7 @@ public final class UncheckedBackendFailure extends RuntimeException {
         return thrown;
     }
 
-    /** Throws the unchecked failure behind {@code failure}, if there is one. */
+    /** Throws the cause of {@code failure} if that cause is an {@code UncheckedBackendFailure}. */
     public static void rethrow(Exception failure) {
         if (failure.getCause() instanceof UncheckedBackendFailure unchecked) {
             throw unchecked;

@@ -29,9 +29,9 @@ public final class VerifiedStorage extends ForwardingStorage {
     }
 
     /**
-     * Adds row checksums and table digests to a backend. One in data format 1 has none, and is returned as is.
+     * Adds row checksums and table digests to a backend. A backend in data format 1 has neither, and is returned as is.
      *
-     * @throws StorageException if the backend cannot be read, in which case it is closed
+     * @throws StorageException if the backend cannot be read or written, in which case it is closed
      */
     public static StateMachineStorage of(StateMachineStorage unwrapped) throws StorageException {
         if (!(ChecksummedStorage.of(unwrapped) instanceof ChecksummedStorage backend)) {
@@ -159,7 +159,7 @@ public final class VerifiedStorage extends ForwardingStorage {
         }
     }
 
-    /** Checks the digest at the end of a full scan. Hides the digests' own row, so that no copy inherits it. */
+    /** Checks the digest at the end of a full scan. Skips the row that stores the digests, so it is not copied. */
     private static final class VerifyingCursor implements RowCursor {
 
         private final RowCursor rows;

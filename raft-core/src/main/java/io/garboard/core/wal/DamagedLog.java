@@ -23,11 +23,11 @@ public final class DamagedLog {
 
     private final LogPosition applied;
 
-    /** The entries after the applied one, read since the last gap. Empty unless they directly follow that entry. */
+    /** The entries read since the last corrupt region, if they directly follow the applied entry; otherwise empty. */
     private List<Entry> entries = new ArrayList<>();
 
     private boolean followsApplied;
-    /** The entries salvaged from before a gap. They may have been overwritten, so Raft must match them again. */
+    /** The entries salvaged from before a corrupt region. A later write may have replaced them in the Raft log. */
     private List<Entry> entriesBeforeGap = List.of();
 
     private long commitIndexBeforeGap;
@@ -162,7 +162,7 @@ public final class DamagedLog {
         return new HardState(last.term(), last.votedFor(), commitIndex, missing);
     }
 
-    /** Whether the last readable record is older than the applied entry, so that later ones are lost. */
+    /** Returns whether the readable log ends before the applied entry, which means that its tail is lost. */
     public boolean endsBeforeApplied() {
         return end != null && end.index() < applied.index();
     }

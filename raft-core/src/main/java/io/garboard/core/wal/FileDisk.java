@@ -69,7 +69,7 @@ public final class FileDisk implements Disk {
         return new ChannelFile(FileChannel.open(file, StandardOpenOption.READ));
     }
 
-    /** Does not follow symbolic links. */
+    /** Deletes a directory recursively, without following symbolic links. */
     @Override
     public void deleteTree(Path directory) throws IOException {
         if (Files.isDirectory(directory, LinkOption.NOFOLLOW_LINKS)) {
@@ -122,7 +122,7 @@ public final class FileDisk implements Disk {
 
     private static final class ChannelFile implements DiskFile {
 
-        /** Caps each read, because the JDK caches a native buffer per thread that is as large as its largest read. */
+        /** The maximum size of one read. The JDK keeps a native buffer as large as each thread's largest read. */
         private static final int READ_BYTES_MAX = 1 << 20;
 
         private final FileChannel channel;

@@ -55,8 +55,8 @@ record Frame(ByteBuffer buffer, int at, int length) {
     /**
      * The decoded content of a frame.
      *
-     * @param state the hard state after this frame; null, meaning unchanged, only in frames of earlier builds
-     * @param end the end of the log after this frame; null only in frames of earlier builds
+     * @param state the hard state after this frame; null if unchanged, which only earlier versions wrote
+     * @param end the end of the log after this frame; null only in frames written by earlier versions
      */
     record Records(
             List<Entry> entries,

@@ -8,8 +8,8 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The WAL's in-memory state, built alike by appends and by recovery. Holds the latest hard state; each entry's term,
- * type and location on disk, in about 20 bytes; and a cache of the most recent entries ({@link Tail}).
+ * The WAL's in-memory state, which appends and recovery both build. Holds the latest hard state; the term, type and
+ * disk location of each entry (about 24 bytes per entry); and a cache of the most recent entries ({@link Tail}).
  *
  * <p>Confined to the WAL's thread.
  */
@@ -120,7 +120,6 @@ final class InMemoryLog {
         tail.add(entry);
     }
 
-    /** Drops the entries after {@code index}. */
     void truncateAfter(long index) {
         if (index < lastIndex()) {
             count = (int) (index - base.index());

@@ -31,7 +31,7 @@ final class Recovery {
         this.image = image;
     }
 
-    /** Reads every segment into {@code image}; returns them in order. */
+    /** Replays the segments since the WAL's last reset into {@code image}, and returns them in order. */
     static List<Segment> run(Disk disk, Path directory, WalIdentity identity, InMemoryLog image) throws IOException {
         Recovery recovery = new Recovery(disk, directory, identity, image);
         try {
@@ -127,7 +127,7 @@ final class Recovery {
 
     private void beginSegment(Segment segment) throws WalCorruptException {
         LogPosition start = segment.header().start();
-        // A segment may start before all remaining ones, if a crash partly undid their deletion. It supersedes them.
+        // A crash may leave older segments partly deleted. If this one starts before those, restart the log here.
         if (segments.size() == 1 || start.index() + 1 < image.firstIndex()) {
             image.begin(start);
             return;

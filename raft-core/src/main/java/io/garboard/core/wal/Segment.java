@@ -123,7 +123,6 @@ final class Segment implements Closeable {
         }
     }
 
-    /** Whether a file of this name is a segment. */
     static boolean isName(String fileName) {
         return fileName.matches("[0-9a-f]{16}-[0-9a-f]{16}\\.wal");
     }
@@ -167,7 +166,7 @@ final class Segment implements Closeable {
         return checksum;
     }
 
-    /** Whether a frame of this size fits in. The first frame always does: the file grows for it. */
+    /** Returns whether a frame of this size fits. The first frame always fits, because the file may grow for it. */
     boolean hasRoomFor(long frameBytes) {
         return end == Header.BYTES || end + frameBytes <= capacity;
     }

@@ -10,8 +10,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Preallocates the next zero-filled segment file, so that no append waits for that, and deletes old segments in the
- * background. If no file is ready when one is needed, a small one is created synchronously.
+ * Preallocates the next zero-filled segment file, so that appends need not wait for one, and deletes old segments in
+ * the background. If no file is ready when one is needed, a small one is created synchronously.
  *
  * <p>Call {@link #allocate}, {@link #delete} and {@link #close} on the WAL's thread. Other work runs on the executor.
  */

@@ -80,8 +80,8 @@ final class SegmentChain implements Closeable {
     }
 
     /**
-     * Leaves a marker that tells the next process to rewrite the last segment. After a failed fsync, Linux treats the
-     * unwritten pages as clean. That ends with a reboot, so the marker need not be durable.
+     * Leaves a marker that tells the next process to rewrite the last segment, because Linux treats unwritten pages as
+     * clean after a failed fsync. A reboot drops those pages, so the marker need not be durable.
      */
     private void recordFailedFsync() {
         try {

@@ -6,7 +6,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
-/** Reads a segment through a small window, since a whole one may not fit into the heap. Confined to one thread. */
+/** Reads a segment through a small buffer, since a whole segment may not fit in the heap. Confined to one thread. */
 final class SegmentReader {
 
     private static final int WINDOW_BYTES = 256 << 10;

@@ -9,7 +9,7 @@ import java.util.random.RandomGenerator;
  *
  * @param background preallocates and deletes files, one task at a time; shut it down after the WAL is closed
  * @param random supplies checksum salts, which clients must not be able to predict; see {@link Frame}
- * @param fsyncDurations records the duration of each fsync
+ * @param fsyncDurations records the duration of each fsync of appended data
  * @param writeDurations records the duration of each append, excluding its fsync
  */
 public record WalEnvironment(

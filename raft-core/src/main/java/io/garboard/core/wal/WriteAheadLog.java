@@ -60,7 +60,6 @@ public final class WriteAheadLog implements LogReader, Closeable {
         }
     }
 
-    /** Whether there is a log in this directory. */
     public static boolean exists(Disk disk, Path directory) throws IOException {
         return !Recovery.segmentNames(disk, directory).isEmpty();
     }
@@ -188,8 +187,8 @@ public final class WriteAheadLog implements LogReader, Closeable {
     // ---- writing ----
 
     /**
-     * Appends entries, which may replace the tail of the log, and the new hard state. The append is atomic in a crash,
-     * except that the replaced tail may already be truncated.
+     * Appends entries, which may replace the tail of the log, and the new hard state. A crash leaves all of the append
+     * or none of it. In the latter case, the entries to be replaced may already be gone.
      *
      * @param fsync whether to fsync before returning
      * @throws IOException if the write fails; the state on disk is then unknown, and the member must stop
@@ -264,8 +263,8 @@ public final class WriteAheadLog implements LogReader, Closeable {
     }
 
     /**
-     * Returns whether a new segment is needed: the last one is full, or the entries truncate the log before its start,
-     * which a new segment's header must record.
+     * Returns whether a new segment is needed: the last segment is full, or the entries overwrite part of an earlier
+     * segment. Only a new segment's header can record such a truncation.
      */
     private boolean mustRoll(List<Entry> entries, long frameBytes) {
         Segment segment = segments.last();
@@ -325,7 +324,7 @@ public final class WriteAheadLog implements LogReader, Closeable {
         image.dropUpTo(segments.first().header().start().index());
     }
 
-    /** The index of the entry before the segment that is being written. */
+    /** Returns the index of the last entry that precedes the segment being written. */
     public long lastSegmentStart() {
         return segments.last().header().start().index();
     }
@@ -359,8 +358,8 @@ public final class WriteAheadLog implements LogReader, Closeable {
     }
 
     /**
-     * Evicts the entries up to {@code index} from the cache; any later read of them goes to disk. Otherwise they would
-     * stay until newer entries need the room, long enough to be promoted to the old generation.
+     * Evicts the entries up to {@code index} from the cache; any later read of them goes to disk. Without eviction,
+     * entries would stay cached long enough for the garbage collector to promote them to the old generation.
      */
     public void evictUpTo(long index) {
         image.evictUpTo(index);

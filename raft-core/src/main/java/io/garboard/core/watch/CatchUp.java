@@ -27,8 +27,8 @@ final class CatchUp {
     private static final long RETRY_NANOS = 10_000_000L;
 
     /**
-     * A lag of at most this many revisions is read on the watch loop. Otherwise steady writes could keep a watcher
-     * behind forever.
+     * A watcher at most this many revisions behind has its history read on the watch loop. With only background reads,
+     * steady writes could keep the watcher behind forever.
      */
     private static final int INLINE_REVISIONS_MAX = 16;
 
@@ -84,7 +84,7 @@ final class CatchUp {
         return retrying ? Math.max(0, retryAtNanos - nanoClock.getAsLong()) : 0;
     }
 
-    /** Starts reading a batch if a watcher needs one, and dispatches it once read. Retries transient errors later. */
+    /** Starts to read history for unsynced watchers, or dispatches a finished read. Retries transient errors later. */
     void step() throws StorageException {
         if (nanosToNext() > 0) {
             return;
@@ -167,7 +167,7 @@ final class CatchUp {
             wake.run();
         }
 
-        /** Warms the cache with one response's worth of previous rows, which the watch loop will read again. */
+        /** Prefetches the events' previous values, up to one response's size, so the watch loop finds them cached. */
         private void cachePrevious(Batch read) throws StorageException {
             long bytes = 0;
             for (RevisionEvents change : read.changes()) {
@@ -201,7 +201,7 @@ final class CatchUp {
         }
     }
 
-    /** Dispatches one key range of an oversized revision. Its watchers are canceled if even this part is too large. */
+    /** Dispatches one key range of a revision too large to read whole. If still too large, cancels its watchers. */
     private void dispatchPart(Batch part, long revision, Watcher first) throws StorageException {
         List<Watcher> sameRange = participants(revision, revision);
         sameRange.removeIf(watcher -> !watcher.range.equals(first.range));

@@ -26,13 +26,13 @@ final class EventBatch {
 
     private static final int HEADER_BYTES_MAX = 48;
 
-    /** In ascending order of revision. */
+    /** The events, in ascending order of revision. */
     private final List<EncodedEvent> events = new ArrayList<>(1);
 
     /** The cached responses that cover the whole batch, by {@link Watcher#variant}. */
     private final @Nullable SharedResponse[] whole = new @Nullable SharedResponse[Watcher.VARIANTS];
 
-    /** The responses whose previous rows are read in the background, by {@link Watcher#variant}. */
+    /** The responses whose {@code prev_kv} values are read in the background, by {@link Watcher#variant}. */
     private final @Nullable SharedResponse[] deferred = new @Nullable SharedResponse[Watcher.VARIANTS];
 
     /** The responses that skip the batch's earliest events, keyed by the first included index and the variant. */
@@ -55,11 +55,11 @@ final class EventBatch {
 
     /**
      * Returns the response with the events from {@code fromRevision} on for a watcher of this {@code variant}, or
-     * {@link SharedResponse#EMPTY} if the watcher wants none of them.
+     * {@link SharedResponse#EMPTY} if the watcher wants none of them. The size limits do not apply to a batch of one
+     * event.
      *
      * @param header must be the same in every call until {@link #clear}
-     * @param enoughBytes the response ends with the revision that reaches this size; see
-     *     {@link SharedResponse#nextRevision}
+     * @param enoughBytes the response ends with the revision that reaches this size
      * @param bytesMax if the first revision alone exceeds this size, the result is {@link SharedResponse#TOO_LARGE}
      */
     SharedResponse response(ResponseHeader header, long fromRevision, int variant, long enoughBytes, long bytesMax)
@@ -87,8 +87,8 @@ final class EventBatch {
     }
 
     /**
-     * Returns a placeholder response for one new revision, whose previous rows are read in the background. Returns null
-     * if no row has to be read, or if the response may exceed {@code bytesMax}.
+     * Returns a placeholder response for one new revision, whose {@code prev_kv} values are read in the background.
+     * Returns null if no value has to be read, or if the response may exceed {@code bytesMax}.
      */
     @Nullable
     SharedResponse deferred(ResponseHeader header, int variant, long bytesMax, WatchReads reads)
@@ -224,7 +224,6 @@ final class EventBatch {
         private @Nullable SharedResponse responseWithPrevious;
         private @Nullable SharedResponse deferred;
 
-        /** @param history the source of the key's previous row */
         EncodedEvent(long revision, Event event, EventHistory history) {
             this.revision = revision;
             this.event = event;
@@ -235,12 +234,12 @@ final class EventBatch {
             return event.type() == Event.Type.PUT;
         }
 
-        /** Returns an upper bound on the encoded size, including the previous row. */
+        /** Returns an upper bound on the encoded size, including {@code prev_kv}. */
         private long sizeBytes() {
             return 24L + event.row().length + event.previousBytes();
         }
 
-        /** Returns the response that holds only this event. All ranges share it. */
+        /** Returns the response that holds only this event, which watchers of different key ranges share. */
         private SharedResponse response(ResponseHeader header, boolean previous) throws StorageException {
             SharedResponse response = previous ? responseWithPrevious : plainResponse;
             if (response == null) {
@@ -276,10 +275,7 @@ final class EventBatch {
             return withPrevious;
         }
 
-        /**
-         * Returns the key's previous row. As in etcd, null if the preceding revision is compacted, even if the row
-         * exists.
-         */
+        /** Returns the event's {@code prev_kv}. As in etcd, null if the revision before the event is compacted. */
         private byte @Nullable [] previousRow(long compactedRevision) throws StorageException {
             Revision previous = event.previous();
             if (previous == null || revision - 1 < compactedRevision) {

@@ -119,7 +119,7 @@ final class EventDispatcher {
     private void sendNew(ResponseHeader header, Watcher watcher) throws StorageException {
         SharedResponse response;
         try {
-            // Fragmenting needs exact sizes, so a response that may need it is not deferred.
+            // Fragmenting needs exact sizes, so a response that may be fragmented is not built in the background.
             SharedResponse deferred = watcher.range.events.deferred(
                     header, watcher.variant, watcher.fragment ? fragmentBytes / 2 : revisionBytesMax(), reads);
             response = deferred != null ? deferred : response(header, revision, watcher);
@@ -141,7 +141,7 @@ final class EventDispatcher {
 
     /**
      * Returns the size limit of one revision's response. A large backlog in the response queues reduces the limit, but
-     * never below one put with its previous value.
+     * it always leaves room for one put with its previous value.
      */
     private long revisionBytesMax() {
         long backlogBytes = Math.max(0, counters.pendingBytes() - config.allResponseBytesMax() / 2);
@@ -215,7 +215,7 @@ final class EventDispatcher {
     }
 
     private void sendHistory(ResponseHeader header, Watcher watcher, long lastRevision) throws StorageException {
-        // Previous values can be far larger than the batch, so they are not read for a full queue.
+        // Skip reading prev_kv values if the response queue is full: they can be far larger than the batch.
         if (Watcher.wantsPrevious(watcher.variant) && watcher.stream.responses.isFull()) {
             watchers.block(watcher, watcher.next);
             return;

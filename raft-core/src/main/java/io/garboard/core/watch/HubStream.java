@@ -29,7 +29,7 @@ final class HubStream implements WatchStream {
 
     // ---- confined to the watch loop ----
 
-    /** Every watcher whose id is taken, in the order of creation. */
+    /** The stream's watchers by id, in creation order. Includes those that a compaction has canceled. */
     final Map<Long, Watcher> watchers = new LinkedHashMap<>();
     /** The watchers that wait for room in the response queue. */
     final Set<Watcher> victims = new LinkedHashSet<>(2);
@@ -155,8 +155,8 @@ final class HubStream implements WatchStream {
         private static final int OVERHEAD_BYTES = 64;
 
         /**
-         * A watcher's responses are merged once the queue holds its capacity divided by this number: by default 128
-         * responses, as in etcd.
+         * Once the queue holds {@code responsesMax} divided by this number, further responses for the same watcher are
+         * merged. By default that is at 128 queued responses, as in etcd.
          */
         private static final int MERGE_THRESHOLD_DIVISOR = 128;
 
@@ -164,7 +164,7 @@ final class HubStream implements WatchStream {
 
         private final ArrayDeque<QueuedResponse> queue = new ArrayDeque<>(4);
 
-        /** Each watcher's last response, as long as nothing but events has been queued after it. */
+        /** By watch id, the last queued response, provided that later events may still be merged into it. */
         private final Map<Long, QueuedResponse> mergeable = new HashMap<>(0);
 
         /** The number of queued responses, counting each part of a merged response. */
@@ -209,7 +209,7 @@ final class HubStream implements WatchStream {
             return true;
         }
 
-        @SuppressWarnings("ReferenceEquality") // a repeat of the same instance is charged only once
+        @SuppressWarnings("ReferenceEquality") // consecutive uses of one instance count its size once
         private void enqueue(SharedResponse response, long watchId, boolean mayMerge) {
             int cost = OVERHEAD_BYTES + (response == last ? 0 : response.sizeBytes());
             last = response;

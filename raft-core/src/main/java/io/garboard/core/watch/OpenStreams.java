@@ -13,8 +13,8 @@ import java.util.concurrent.ConcurrentLinkedQueue;
  * closed.
  *
  * <p>Confined to the watch loop, except {@link #schedule} and {@link #isAnyScheduled}. A stream is registered and
- * counted from its first processing until it is closed. Its requests are handled in order, so a request that waits for
- * room or for undispatched events blocks the later ones.
+ * counted from its first processing until it is closed. Its requests are handled in order, so a request that must wait,
+ * for room in the response queue or for events to be dispatched, blocks the later ones.
  */
 final class OpenStreams {
 
@@ -43,7 +43,7 @@ final class OpenStreams {
         scheduled.add(stream);
     }
 
-    /** Thread-safe. */
+    /** Returns whether any stream is waiting to be processed. Thread-safe. */
     boolean isAnyScheduled() {
         return !scheduled.isEmpty();
     }

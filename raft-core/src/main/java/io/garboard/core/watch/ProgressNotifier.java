@@ -22,7 +22,7 @@ final class ProgressNotifier {
     private final LongSupplier nanoClock;
     private final LongSupplier random;
     private final long intervalNanos;
-    /** Ordered by the time of the next notification. */
+    /** The streams that get progress notifications, ordered by the time of their next one. */
     private final TreeSet<HubStream> streams;
 
     private long started;

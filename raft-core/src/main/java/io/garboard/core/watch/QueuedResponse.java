@@ -4,7 +4,7 @@ import io.garboard.etcd.wire.WatchResponse;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Consecutive responses for one watcher, which are sent as one. Guarded by its queue until it is taken out. */
+/** Consecutive responses for one watcher, which are sent as one. Guarded by the response queue while it is queued. */
 final class QueuedResponse {
 
     private final long watchId;
@@ -40,7 +40,7 @@ final class QueuedResponse {
         return costBytes;
     }
 
-    /** Returns whether all parts are complete. If not, {@code onProgress} runs when the first pending one completes. */
+    /** Returns whether all parts are ready to send. If not, {@code onProgress} runs when the next part is ready. */
     boolean isComplete(Runnable onProgress) {
         while (completeParts < parts.size() && parts.get(completeParts).isComplete(onProgress)) {
             completeParts++;

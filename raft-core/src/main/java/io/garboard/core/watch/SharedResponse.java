@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A watch response without its watch id, so that the queues of many streams can share it.
  *
- * <p>It may be queued before its previous values are read, and is immutable once it is complete. It is
- * reference-counted, so that its bytes are charged only once.
+ * <p>It may be queued before its {@code prev_kv} values are read, and is immutable once it is complete. It is
+ * reference-counted, so that its size counts only once towards the total memory of the queues.
  */
 final class SharedResponse {
 

@@ -10,8 +10,8 @@ import java.time.Duration;
  * @param responsesMax the capacity of one stream's response queue
  * @param responseBytesMax that queue's capacity in bytes; events shared by adjacent responses count once
  * @param allResponseBytesMax the total bytes in all response queues at which every non-empty one counts as full
- * @param publishedEventsMax the events queued from the apply loop at which watchers fall back to history
- * @param publishedBytesMax the bytes of rows queued from the apply loop at which watchers fall back to history
+ * @param publishedEventsMax the capacity, in events, of the queue from the apply loop; overflow is read from history
+ * @param publishedBytesMax that queue's capacity in bytes
  * @param historyRevisionsMax the revisions of history read at once for unsynced watchers; 1,000 in etcd
  * @param historyBytesMax the approximate bytes of history read at once
  * @param requestsMax the capacity of one stream's request queue; a stream that exceeds it is ended

@@ -46,7 +46,7 @@ public final class WatchHub implements WatchService {
 
     private volatile @Nullable Loop loop;
     private volatile boolean closed;
-    /** Whether any watcher exists. If none does, changes are not queued and the watch loop is not woken. */
+    /** Whether a watcher exists or may be about to. If false, changes are not queued for the watch loop. */
     private volatile boolean watched;
 
     // ---- confined to the watch loop ----
@@ -203,7 +203,7 @@ public final class WatchHub implements WatchService {
         }
         try {
             dispatchPublished();
-            // Set before a new watcher is confirmed, or its first events would have to be read from history.
+            // Start queueing changes before a new watcher is created, or it would have to read them from history.
             if (streams.isAnyScheduled()) {
                 watched = true;
             }

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 /** Decides which users may watch which key ranges. Thread-safe. */
 public interface WatchPermissions {
 
-    /** Everybody may watch everything. */
+    /** Permits every user to watch every key range. */
     WatchPermissions ALL = new WatchPermissions() {
         @Override
         public Object state() {
@@ -31,7 +31,7 @@ public interface WatchPermissions {
         }
     };
 
-    /** Returns a token that equals the previous result as long as no permission has changed. */
+    /** Returns an opaque value that equals the previous result as long as no permission has changed. */
     Object state();
 
     /** Returns the error that denies the caller a watch on the range, or null if the watch is permitted. */

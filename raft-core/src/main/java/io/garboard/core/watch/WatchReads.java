@@ -16,7 +16,7 @@ final class WatchReads {
     private static final long RETRY_NANOS = 10_000_000;
     private static final long CLOSE_MILLIS = 5_000;
 
-    /** Limits the length of one pool task. A task that drained a whole backlog would make the pool look stalled. */
+    /** The maximum reads per thread-pool task. A task that drained a whole backlog would look like a stall. */
     private static final int READS_PER_TASK = 64;
 
     interface Read {
@@ -25,7 +25,7 @@ final class WatchReads {
 
     private final FaultHandler faults;
 
-    /** Tracks completed reads, since the pool's own stall detector would count each retry as progress. */
+    /** Detects reads that never complete. The pool's own stall detector would count each retry as progress. */
     private volatile StallDetector stalls = new StallDetector("watch-read");
 
     private volatile @Nullable Worker worker;
@@ -47,7 +47,7 @@ final class WatchReads {
         }
     }
 
-    /** A queue of reads, such as one key range's. It gets only some threads, so slow reads do not delay other lanes. */
+    /** A queue of reads, such as one key range's. Uses only a few threads, so that it cannot starve other queues. */
     final class Lane {
         private final Queue<Read> waiting = new ArrayDeque<>(1);
         private int threads;

@@ -104,8 +104,8 @@ final class WatchRequestHandler {
     }
 
     /**
-     * Creates and confirms a watcher. Without a start revision it starts after the revision that readers see: it is
-     * synced at once, and skips any earlier events that the watch loop has yet to dispatch.
+     * Creates a watcher, and queues the "created" response. Without a start revision, the watcher starts after the
+     * store's current revision, and skips any earlier events that the watch loop has yet to dispatch.
      */
     private void create(HubStream stream, long id, KeyRange range, WatchCreateRequest request) {
         long now = history.currentRevision();

@@ -48,7 +48,7 @@ final class Watcher {
     /** The prev_kv flag and the filters, as bits. Watchers with the same range and variant share their responses. */
     final int variant;
 
-    /** Changed only by {@link WatcherGroup}. It is {@code CANCELED} until the watcher is added. */
+    /** The watcher's state, changed only by {@link WatcherGroup}. {@code CANCELED} until the watcher is added. */
     State state = State.CANCELED;
     /** The first revision whose events may still be sent to this watcher. */
     long next;

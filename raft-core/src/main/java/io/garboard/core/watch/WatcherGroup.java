@@ -35,7 +35,7 @@ final class WatcherGroup {
     static final class RangeWatchers {
 
         final KeyRange range;
-        /** Unordered. A loop that may remove the current watcher must iterate backwards. */
+        /** The range's synced watchers, unordered. A loop that may remove watchers must iterate backwards. */
         final List<Watcher> synced = new ArrayList<>(2);
 
         final EventBatch events = new EventBatch();
@@ -124,7 +124,6 @@ final class WatcherGroup {
         }
     }
 
-    /** Marks a watcher that has caught up as synced. */
     void sync(Watcher watcher) {
         setState(watcher, State.SYNCED);
     }
@@ -148,7 +147,7 @@ final class WatcherGroup {
         }
     }
 
-    /** Returns a live view of the watchers ready to read history, in turn order. Change no state while iterating. */
+    /** Returns a live view of the watchers queued to read history. Do not change their state while iterating. */
     Set<Watcher> unsynced() {
         return Collections.unmodifiableSet(unsynced);
     }

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The certificates in one file of a Secret. Empty if the file is missing or invalid, and thus not the chart's. */
+/** The certificates in one file of a Kubernetes Secret. The list is empty if the file is missing or invalid. */
 record CertificateFile(List<X509Certificate> certificates) {
 
     static CertificateFile of(@Nullable String pem) {

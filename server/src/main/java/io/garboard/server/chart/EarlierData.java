@@ -9,12 +9,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Looks for evidence that a Helm release has already run with encryption keys. The mere existence of its objects is no
- * evidence, because {@code kubectl apply} creates them at the same time as the hook.
+ * evidence, because {@code kubectl apply} creates them together with the chart's hook that runs this check.
  */
 public record EarlierData(Reader namespace, String release) {
 
     private static final int MEMBERS_MAX = 7;
-    /** A PVC older than its Pod by more than this had an earlier Pod, as a StatefulSet creates both together. */
+    /** The most by which a new PVC precedes its StatefulSet Pod. An older PVC was used by an earlier Pod. */
     private static final Duration CREATION_TOLERANCE = Duration.ofSeconds(10);
 
     /** Reads the Kubernetes object at a path such as {@code pods/web}. Returns a {@code MissingNode} if absent. */

@@ -28,7 +28,7 @@ import java.util.regex.Pattern;
 public record ReleaseSecrets(
         SecretStore store, String release, String renewal, InstantSource clock, Consumer<String> log) {
 
-    /** Separate CAs keep a Kubernetes user from posing as a datastore client, and such a client as a member. */
+    /** The CAs' names. They are separate so that no Kubernetes user can pose as a client, nor a client as a peer. */
     private static final List<String> AUTHORITIES = List.of("store", "peer", "apiserver");
 
     private static final String RENEWAL = "renewal";

@@ -64,7 +64,7 @@ public final class Commands implements Runnable {
         this(environment, out, err, "");
     }
 
-    /** Sets up only the subcommand that {@code first} names, if any, since reading all annotations is slow. */
+    /** Sets up only the subcommand named {@code first}, as reading annotations is slow; or all if none matches. */
     Commands(Map<String, String> environment, PrintStream out, PrintStream err, String first) {
         this.environment = environment;
         this.out = new PrintWriter(out, true, StandardCharsets.UTF_8);
@@ -221,7 +221,7 @@ public final class Commands implements Runnable {
     }
 
     private static String suggestion(String typed, Set<String> names) {
-        // Any two short flags differ by one letter.
+        // Never suggests a short flag, because every short flag is one letter away from every other.
         return Suggestions.nearest(typed, names)
                 .filter(meant -> meant.length() > 2)
                 .map(meant -> " (did you mean " + meant + "?)")

@@ -126,7 +126,7 @@ final class MemberConnection {
                 config(urls, tls, withUser ? login(settings) : null, dial).with(keepalive), timeout);
     }
 
-    /** Removes and returns the values of {@code --key} that are not the client certificate's key file. */
+    /** Removes and returns the {@code --key} values that name etcd keys, as opposed to the TLS private key file. */
     List<String> takeStoreKeys() {
         boolean hasCertificate = new EtcdctlSettings(spec).text("cert", cert) != null;
         List<String> storeKeys = new ArrayList<>(keys);
@@ -206,7 +206,6 @@ final class MemberConnection {
         }
     }
 
-    /** Builds the client configuration for a comma-separated list of URLs. */
     static UpstreamConfig config(String urls, Tls tls, @Nullable User user, Duration dialTimeout) throws IOException {
         try {
             return new UpstreamConfig(split(urls).stream().map(tls::endpoint).toList(), tls.files(), user, dialTimeout);

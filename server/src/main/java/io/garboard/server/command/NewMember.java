@@ -128,7 +128,7 @@ final class NewMember {
         return dataDir.isEmpty() ? config().dataDir().toString() : dataDir;
     }
 
-    /** Returns the backend's environment variables that no flag overrides. --backend overrides the options too. */
+    /** Returns the backend's environment variables, except those that flags override or make inapplicable. */
     private Map<String, String> backendVariables() {
         Map<String, String> variables = new HashMap<>(((Commands) spec.root().userObject()).environment);
         variables.keySet().removeIf(name -> switch (name) {

@@ -79,7 +79,6 @@ final class Output {
         }
     }
 
-    /** Returns a usage error that is attributed to the current subcommand. */
     ParameterException misuse(String text) {
         return new ParameterException(spec.commandLine(), text);
     }

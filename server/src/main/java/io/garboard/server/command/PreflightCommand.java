@@ -87,7 +87,7 @@ final class PreflightCommand implements Callable<Integer> {
     private @Nullable ServerConfig config;
     private List<Member> members = List.of();
 
-    /** The database size in use of the largest member, since any member's data may be the one imported. */
+    /** The largest {@code dbSizeInUse} among the members, since any member's data may be the one imported. */
     private long dataBytes;
 
     private interface Check {

@@ -27,7 +27,7 @@ final class Progress implements AutoCloseable {
         this.isTerminal = isTerminal;
     }
 
-    /** Starts reporting from a timer, since no bytes are counted during checksums, fsync or a server stall. */
+    /** Starts reporting on a timer, so that output continues during checksums, fsync or a server stall. */
     static Progress start(PrintWriter err, String what) {
         Progress progress = new Progress(err, what, isTerminal());
         long seconds = progress.isTerminal ? 1 : 5;
@@ -80,7 +80,6 @@ final class Progress implements AutoCloseable {
         shown = true;
     }
 
-    /** Formats the progress line. It includes an estimate of the remaining time once some bytes are done. */
     static String text(String what, long leftBytes, long doneBytes, long nanos) {
         String left = Math.max(0, leftBytes) / 1_000_000 + " MB " + what;
         if (doneBytes <= 0) {

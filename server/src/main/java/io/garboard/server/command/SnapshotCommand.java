@@ -17,7 +17,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The {@code garboard snapshot} commands, which save, inspect and restore. Flags and output match etcdutl's. */
+/** The {@code garboard snapshot} commands, which save, inspect and restore. They are modeled on etcdutl's. */
 @Command(name = "snapshot", description = "Save, inspect and restore snapshots.", subcommands = ExportCommand.class)
 final class SnapshotCommand {
 

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** The flags that name backups or a snapshot for {@code lineage} and {@code undelete}. Closes what it opens. */
+/** The flags that name backups or a snapshot for {@code garboard history} and {@code garboard undelete}. */
 final class SourceFlags implements AutoCloseable {
     @Mixin
     @SuppressWarnings("NullAway.Init") // picocli sets it
@@ -69,7 +69,10 @@ final class SourceFlags implements AutoCloseable {
         return new Spool(tempDir, Runtime.getRuntime().maxMemory());
     }
 
-    /** Opens the sources. A snapshot or chosen lineage excludes the live history, whose revisions may not match. */
+    /**
+     * Opens the sources of past versions. With {@code --snapshot}, {@code --cluster} or {@code --timeline}, the live
+     * cluster's history is left out, because its revisions may not match.
+     */
     Sources open(LiveCluster cluster, Selection selection, boolean withProxyValues, Output output, Progress progress) {
         SavedValues decryption = new SavedValues(encryptionConfig, pluginDir, withProxyValues);
         values = decryption;

@@ -80,7 +80,7 @@ final class StatusCommand implements Callable<Integer> {
 
     private static OverviewResponse ask(MemberClient client) throws IOException, InterruptedException {
         try (client) {
-            // Queries a waiting member's HTTP endpoint in parallel with gRPC, so a frozen member costs one timeout.
+            // A member waiting to start responds over HTTP. Both requests run at once, so a hang costs one timeout.
             Future<byte[]> waiting = client.get(WaitingListeners.OVERVIEW);
             try {
                 return overview(client);

@@ -24,7 +24,7 @@ public record StatusQuery(Transport transport, InstantSource clock) {
     }
 
     /**
-     * Returns a report without members if no endpoint responds.
+     * Queries the endpoints and returns the report, which has no members if no endpoint responds.
      *
      * @throws IOException if the endpoints have different cluster ids
      */
@@ -48,7 +48,7 @@ public record StatusQuery(Transport transport, InstantSource clock) {
         Optional<Finding> split = Splits.among(responses, clock.instant());
         responses.addAll(askUnreached(Overviews.combine(responses), endpoints, clusters));
         OverviewResponse.Builder overview = Overviews.combine(responses).toBuilder();
-        // Nothing tells a permanent learner from an unfinished join, so this is no problem.
+        // Reports a learner as a fact, not a problem: a permanent learner looks just like an unfinished join.
         for (MemberOverview member : overview.getMembersList()) {
             if (member.getRole() == MemberOverview.Role.LEARNER) {
                 overview.addFactsBuilder()
@@ -63,7 +63,7 @@ public record StatusQuery(Transport transport, InstantSource clock) {
         return new StatusReport(overview.build(), asked.failures, clock.instant());
     }
 
-    /** Directly queries the members that their peers cannot reach. These need no login, so no password is sent. */
+    /** Directly queries the members that their peers cannot reach. No user name or password is sent to them. */
     private List<OverviewResponse> askUnreached(OverviewResponse known, List<String> asked, List<String> clusters)
             throws IOException, InterruptedException {
         List<MemberOverview> missing = known.getMembersList().stream()

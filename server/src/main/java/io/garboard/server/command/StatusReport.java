@@ -19,7 +19,7 @@ public record StatusReport(OverviewResponse overview, Map<String, String> failur
     private static final int URGENT = 4;
     private static final Pattern LOCAL = Pattern.compile("unixs?:|(https?://)?(127\\.|localhost:|\\[::1])");
 
-    /** Returns the exit code. Roles count too, since a member that has just failed is not a listed problem yet. */
+    /** Returns the exit code, based on the problems and on the members' roles, which show a fresh failure sooner. */
     public int exitCode() {
         boolean lacksVoter =
                 overview.getFactsList().stream().anyMatch(fact -> fact.getName().equals("majority"));

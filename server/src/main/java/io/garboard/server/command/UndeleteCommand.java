@@ -109,7 +109,7 @@ final class UndeleteCommand implements Callable<Integer> {
                     try {
                         past = Cascade.add(cluster, selection, past, spool);
                     } catch (IOException e) {
-                        // If the dependents are compacted or access is denied, the objects are restored without them.
+                        // If the search lacks permission or its revision is compacted, dependents are left out.
                         if (!LiveCluster.is(EtcdError.PERMISSION_DENIED, e)
                                 && past.oldestSearched() <= past.revision()) {
                             throw new IOException(

@@ -16,7 +16,6 @@ public final class ConfigException extends Exception {
         super(message, cause);
     }
 
-    /** Returns the message, which is never null. */
     @Override
     public String getMessage() {
         return String.valueOf(super.getMessage());

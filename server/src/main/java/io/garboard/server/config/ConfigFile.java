@@ -87,8 +87,8 @@ final class ConfigFile {
     }
 
     /**
-     * Rejects a file in which release 682fa369 read a different data directory that may hold data, since the member
-     * would start empty. That release ignores YAML merge keys, and keys that are not in lower case.
+     * Rejects the file if release 682fa369 would derive another data directory from it, and that one may hold data: the
+     * member would start empty. That release ignores YAML merge keys, and keys that are not in lower case.
      */
     static void refuseMovedData(YamlDocument document, FlagValues flags, Path workingDirectory) throws ConfigException {
         if (!document.literal("data-dir").isEmpty()) {
@@ -122,7 +122,7 @@ final class ConfigFile {
         }
     }
 
-    /** Returns a mapping's fields with the lower-case keys last, so that they override other cases, as in etcd. */
+    /** Returns a mapping's fields with lower-case keys last, so that they override other spellings, as in etcd. */
     private List<NodeTuple> fields(Node node, String name) throws ConfigException {
         if (ConfigValues.isNull(node)) {
             return List.of();

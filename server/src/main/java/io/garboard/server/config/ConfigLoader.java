@@ -25,7 +25,6 @@ public final class ConfigLoader {
 
     private ConfigLoader() {}
 
-    /** The action that the command line requests. */
     public enum Request {
         SERVE,
         PRINT_HELP,

@@ -68,7 +68,7 @@ final class ConfigValues {
         };
     }
 
-    /** Normalizes a YAML float, as etcd and earlier releases do: ids are computed from 1.1 for a token of 1.10. */
+    /** Normalizes a YAML float, so 1.10 becomes 1.1. etcd and earlier releases compute ids from that form. */
     private static String asNumber(Node value, String text) {
         return value.getTag().equals(Tag.FLOAT) && text.matches("-?\\d+(\\.\\d*)?([eE][-+]?\\d+)?")
                 ? Double.toString(Double.parseDouble(text))
@@ -98,8 +98,8 @@ final class ConfigValues {
     }
 
     /**
-     * Returns whether a restore or continue-from value is normalized as a float. The member must match the normalized
-     * {@code name}. Earlier releases recorded the id 12e45678 as Infinity, and that operation must not run again.
+     * Returns whether a restore or continue-from value must be read as a float. The member name must, in order to match
+     * {@code name}. So must an id like 12e45678: earlier releases recorded it as Infinity, and it must not run again.
      */
     private static boolean identifiesDecision(String flag, String number) {
         return flag.equals("continue-from-member")

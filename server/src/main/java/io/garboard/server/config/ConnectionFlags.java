@@ -18,7 +18,7 @@ final class ConnectionFlags {
     private static final int DEFAULT_CONNECTION_BYTES = 64 << 20;
 
     /**
-     * By default, connection buffers get one of this many parts of direct memory. The rest is for the buffer pools, and
+     * Connection buffers by default get the direct memory divided by this number. The rest is for the buffer pools, and
      * for responses that are still being built and do not count against the limit yet.
      */
     private static final int DIRECT_MEMORY_PARTS = 6;
@@ -56,7 +56,7 @@ final class ConnectionFlags {
         return (int) Math.min(Integer.MAX_VALUE, HeapShare.usableBytes() / 5 * 3 / (20 << 10));
     }
 
-    /** Returns how many connections the open-file limit allows, or the maximum if that limit is unknown. */
+    /** Returns how many connections the open-file limit allows, within fixed bounds; the maximum if it is unknown. */
     private static int connectionsByFiles() {
         if (ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix) {
             long left = unix.getMaxFileDescriptorCount() - RESERVED_FILES;

@@ -37,13 +37,13 @@ import java.util.regex.Pattern;
  */
 public final class CoreFlags {
 
-    /** Limited by the heap size, since each read thread holds a backend view and the positions of its rows. */
+    /** One read thread per CPU, and at least two. A small heap gets fewer, as each holds a view and row positions. */
     private static final int READ_THREADS = (int) Math.max(
             2,
             Math.min(
                     Runtime.getRuntime().availableProcessors(),
                     Runtime.getRuntime().maxMemory() / (64 << 20)));
-    /** Heap allowed for read responses. The key index and the pending rows need most of the rest. */
+    /** Heap allowed for read responses. The key index and the write buffer need most of the rest. */
     private static final long RESPONSE_BYTES = Runtime.getRuntime().maxMemory() / 4;
 
     private static final long DEFAULT_QUOTA_BYTES = 2L << 30;
@@ -115,7 +115,6 @@ public final class CoreFlags {
         return flags.bool("force-new-cluster") ? cluster.forcedNew() : cluster;
     }
 
-    /** Returns whether a single member drops corrupt rows and continues without them. */
     public boolean dropsDamagedRows() {
         return flags.bool("drop-damaged-rows");
     }

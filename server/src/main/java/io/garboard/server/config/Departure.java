@@ -60,7 +60,6 @@ public final class Departure implements Supplier<ClusterGoal> {
         }
     }
 
-    /** Records that the member has started with its data. */
     public synchronized void running() {
         running = true;
     }

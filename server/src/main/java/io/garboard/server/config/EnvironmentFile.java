@@ -9,7 +9,7 @@ import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Reads a file of variables by the rules of systemd's {@code EnvironmentFile}. As in a shell, a line may begin with {@code export}. */
+/** Reads variables by the rules of systemd's {@code EnvironmentFile}. A line may also begin with {@code export}. */
 public final class EnvironmentFile {
 
     /** Matches an assignment, or any other line. Quotes and a backslash continue a value on the next line. */

@@ -92,7 +92,6 @@ public record PodManifest(
                 parsed.request(), values, parsed.fromFile(), warnings, parsed.shownArguments()));
     }
 
-    /** Maps the container's mount paths of hostPath volumes to the paths on the node. */
     private static NavigableMap<String, String> mounts(YamlSection spec, YamlSection container) throws IOException {
         NavigableMap<String, String> mounts = new TreeMap<>();
         for (YamlSection volume : spec.sections("volumes")) {

@@ -68,7 +68,6 @@ public final class ProxyFlags {
                 api.reusePort());
     }
 
-    /** Returns the TLS configuration for peers, or null if none is configured. */
     public @Nullable PeerTlsConfig peerTls() {
         return peerTls;
     }

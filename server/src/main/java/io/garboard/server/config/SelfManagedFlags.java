@@ -89,7 +89,6 @@ public final class SelfManagedFlags {
                 .orElse(null);
     }
 
-    /** Returns the desired cluster state as it was read at startup. */
     public ClusterGoal initialGoal() {
         return initialGoal;
     }

@@ -43,7 +43,8 @@ public record ServerConfig(
     /**
      * Returns the flags that decide how the member starts.
      *
-     * @param installed the names of all installed backends; {@link #backend} resolves to {@code found}
+     * @param found the name of the installed backend that {@link #backend} resolves to
+     * @param installed the names of all installed backends
      */
     public StartFlags startFlags(String found, Set<String> installed) {
         return new StartFlags(

@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
 /** The flags for the quota's reserve, prefix quotas and automatic defragmentation. */
 final class SpaceFlags {
 
-    /** The number of prefixes is limited because the key of every put is compared with each of them. */
+    /** The most prefixes that one flag may list, since the key of every put is compared with each of them. */
     private static final int PREFIXES_MAX = 256;
 
     private static final Pattern SIZE = Pattern.compile("([0-9]{1,18}(?:\\.[0-9]{1,9})?) ?(?:([KMGT])(I?))?B?");

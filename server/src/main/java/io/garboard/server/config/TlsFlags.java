@@ -16,7 +16,6 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the TLS flags for client and peer connections. */
 final class TlsFlags {
 
     private static final Set<String> WILDCARDS = Set.of("", "0.0.0.0", "::");
@@ -26,7 +25,6 @@ final class TlsFlags {
     private final List<String> warnings;
     private final List<GeneratedCertificate> generated = new ArrayList<>();
 
-    /** The kind of connection, client or peer, with the prefix of its TLS flags. */
     private enum Side {
         CLIENT("client", ""),
         PEER("peer", "peer-");
@@ -44,7 +42,6 @@ final class TlsFlags {
         }
     }
 
-    /** A self-signed certificate to generate for {@code --auto-tls} or {@code --peer-auto-tls}. */
     private record GeneratedCertificate(Path directory, List<String> hosts, int validityYears) {}
 
     TlsFlags(FlagValues flags, Path dataDir, List<String> warnings) {
@@ -81,7 +78,7 @@ final class TlsFlags {
     }
 
     /**
-     * Returns the peer TLS configuration, or null if none is set. The JVM's trust store then verifies https peers.
+     * Returns the peer TLS configuration, or null if none is set, in which case the JVM's trust store verifies peers.
      *
      * @throws ConfigException if the flags are invalid, or a TLS listener has no certificate
      */

@@ -93,7 +93,7 @@ public final class Environment {
                 + " (either unset environment variable or disable flag)");
     }
 
-    /** Sets the flag that replaces an obsolete variable. Feature gates accumulate, and are validated later. */
+    /** Sets the flag that replaces an obsolete variable, and returns a warning. Only feature gates may be set twice. */
     private static String setSuccessor(Successor successor, String variable, String value, FlagValues.Builder builder)
             throws FlagException {
         if (successor.valuePrefix().isEmpty()

@@ -43,7 +43,6 @@ public record Flag(
 
     /** How an explicitly set flag is treated. */
     public enum Effect {
-        /** The flag works as its help text describes. */
         SUPPORTED,
         /** The flag is ignored with a warning, so that manifests written for etcd keep working. */
         NONE,

@@ -12,7 +12,6 @@ public final class FlagException extends Exception {
         super(message);
     }
 
-    /** Returns the message, which is never null. */
     @Override
     public String getMessage() {
         return String.valueOf(super.getMessage());

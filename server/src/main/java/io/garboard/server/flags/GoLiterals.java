@@ -5,7 +5,7 @@ import java.time.Duration;
 import java.util.Locale;
 
 /**
- * Values as Go's package {@code flag} reads them: base prefixes for numbers, 1/t/true and 0/f/false, and durations as
+ * Parses values as Go's package {@code flag} does: base prefixes for numbers, 1/t/true and 0/f/false, and durations as
  * signed decimal numbers, each with a unit, such as {@code 1h30m} or {@code -1.5s}.
  */
 public final class GoLiterals {

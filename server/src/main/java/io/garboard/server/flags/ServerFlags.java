@@ -30,11 +30,11 @@ public final class ServerFlags {
     private static final String NO_CLIENT = "the server opens no connection to itself that would need it";
     private static final String NO_TRACING = "this version sends no traces";
 
-    /** Flags whose values are hidden. A backend option may be a password, and a token is easily mistaken for one. */
+    /** Flags whose values are masked for display, because they may be, or look like, credentials. */
     private static final Set<String> SECRET =
             Set.of("backend-option", "initial-cluster-token", "discovery-user", "discovery-password");
 
-    /** Our own flags that the help text lists among etcd's. */
+    /** Flags that etcd lacks, but that the help text lists in the same sections as etcd's flags. */
     static final Set<String> OWN = Set.of(
             "self-managed",
             "external-membership",

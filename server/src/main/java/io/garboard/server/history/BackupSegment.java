@@ -11,7 +11,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 
-/** The revision history in one full backup and in the change files up to the next full backup. */
+/** The revision history in one full backup and in the incremental backups up to the next full one. */
 public record BackupSegment(BackupStore store, RestorePlan span, SavedValues values, Path tempDir, Observer observer)
         implements Segment {
 

@@ -13,7 +13,7 @@ import java.time.Instant;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Passes the selected rows of a full backup or snapshot, and of the change files after it, to a listener. */
+/** Passes the selected rows of a full backup or snapshot, and of later incremental backups, to a listener. */
 final class FileScan {
     private final Predicate<ByteString> selected;
     private final LeaseClock clock;
@@ -51,7 +51,7 @@ final class FileScan {
         scannedRevision = Math.max(scannedRevision, last);
     }
 
-    /** Returns whether the key is selected, dates revisions, or holds the proxies' keyring. Thread-safe. */
+    /** Whether the key is selected, a Lease used to estimate times, or the proxies' keyring. Thread-safe. */
     boolean isWanted(ByteString key) {
         return selected.test(key) || clock.range().contains(key) || key.equals(ProxyKeys.ENCRYPTION);
     }

@@ -16,7 +16,10 @@ import java.io.IOException;
 public final class ProxyBypass {
     private ProxyBypass() {}
 
-    /** Fails if the endpoint is an etcd behind encrypting proxies. Returns false if the user may not check that. */
+    /**
+     * Throws if proxies encrypt the cluster's values and the endpoint is not a proxy. Returns false if the user lacks
+     * the permission to find out, and otherwise true.
+     */
     public static boolean ruleOut(LiveCluster cluster) throws IOException {
         try {
             KeyValue state = cluster.get(ProxyKeys.ENCRYPTION);
@@ -35,7 +38,7 @@ public final class ProxyBypass {
                 "proxies encrypt this cluster's values, and this endpoint is not one of them: give a proxy in --endpoints");
     }
 
-    /** Detects a proxy by sending a no-op transaction on a reserved key, which only a proxy rejects for that key. */
+    /** Whether the endpoint is a proxy. Only a proxy rejects a no-op write to its reserved key, naming that key. */
     private static boolean isProxy(LiveCluster cluster) throws IOException {
         try {
             var unused = cluster.txn(TxnRequest.newBuilder()

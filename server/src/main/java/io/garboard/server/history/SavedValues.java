@@ -46,7 +46,7 @@ public final class SavedValues implements AutoCloseable {
     /**
      * Creates an instance that opens the key service when the first value needs it.
      *
-     * @param withProxyValues false if the target cluster might store unencrypted the values that proxies had encrypted
+     * @param withProxyValues whether to decrypt what proxies encrypted; false if the target might store it in clear
      */
     public SavedValues(@Nullable Path encryptionConfig, @Nullable Path pluginDir, boolean withProxyValues) {
         this.config = encryptionConfig;
@@ -104,7 +104,7 @@ public final class SavedValues implements AutoCloseable {
         return proxies(from, editor).decrypt(plain);
     }
 
-    /** Switches to the keyring in {@code next}. Each file has the keyring for its rows, despite later rotations. */
+    /** Switches to the keyring stored in {@code next}, which decrypts that file's rows even after key rotations. */
     private void switchToFile(SavedState next) throws IOException {
         if (!next.equals(file)) {
             file = next;

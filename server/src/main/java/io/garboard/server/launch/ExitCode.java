@@ -2,10 +2,10 @@ package io.garboard.server.launch;
 
 public final class ExitCode {
 
-    /** The server shut down gracefully after a signal, or printed its help or version. */
+    /** The command succeeded, or the server shut down gracefully after a signal. */
     public static final int OK = 0;
 
-    /** The configuration is invalid, or the server could not start. */
+    /** The configuration is invalid, the server could not start or stop in time, or a command failed. */
     public static final int START_FAILED = 1;
 
     /** The command line cannot be parsed. */

@@ -50,8 +50,8 @@ final class HeapTrimmer {
     }
 
     /**
-     * Returns whether to trim now: the heap has grown by a quarter since the last trim, a collection causes no long
-     * pause, and either collections are rare or the heap has slack. Call once per period.
+     * Returns whether to trim now: the heap has grown by over a quarter since the last trim, a collection causes no
+     * long pause, and either collections are rare or much of the heap is free. Call once per period.
      */
     boolean isDue(long collectionsSoFar, long heapBytes, boolean harmless, boolean hasSlack) {
         boolean quiet = collectionsSoFar - collections <= 2;

@@ -7,7 +7,7 @@ public final class NameResolution {
 
     private NameResolution() {}
 
-    /** Call before the first DNS lookup and before Armeria is loaded: the JVM and Armeria read these settings once. */
+    /** Turns off the JVM's DNS cache and Netty's resolver. Call before any lookup and before Armeria is loaded. */
     public static void useSystemResolver() {
         // By default the JVM caches an address for 30 s and a failure for 10 s, whatever the DNS record's TTL.
         disableCache("networkaddress.cache.ttl", "sun.net.inetaddr.ttl");

@@ -41,7 +41,7 @@ public interface ServerAssembly {
 
         /**
          * Shuts down gracefully: rejects new requests, completes those in flight, ends watches with UNAVAILABLE, and
-         * closes the WAL and the backend. Takes a bounded time. Called once, from any thread.
+         * closes a member's WAL and backend. Takes a bounded time. Called once, from any thread.
          */
         @Override
         void close();

@@ -39,13 +39,13 @@ public final class ServerProcess {
         this.announcement = new Announcement(terminal, startNanos);
     }
 
-    /** A training workload that runs against a ready server, so that the JVM can record a class archive. */
+    /** A training workload for a ready server, from which the JVM records its class data sharing (CDS) archive. */
     @FunctionalInterface
     public interface Rehearsal {
         void with(RunningServer server) throws IOException;
     }
 
-    /** Starts the server, runs the class archive's training workload, stops the server, and returns the exit code. */
+    /** Starts the server, runs the JVM's CDS training workload, stops the server, and returns the exit code. */
     public int rehearse(Rehearsal rehearsal) throws InterruptedException {
         return new ProcessLife(config.logging(), this::start).rehearse(rehearsal);
     }

@@ -29,7 +29,6 @@ final class Shutdown {
     private boolean disarmed;
     private volatile int exitCode = ExitCode.OK;
 
-    /** Registers the JVM shutdown hook. */
     void install() {
         Runtime.getRuntime().addShutdownHook(new Thread(this::onSignal, "shutdown"));
     }

@@ -28,7 +28,6 @@ public final class StartException extends Exception {
         return exitCode;
     }
 
-    /** Returns the message, which is never null. */
     @Override
     public String getMessage() {
         return String.valueOf(super.getMessage());

@@ -28,8 +28,8 @@ final class RepeatFilter extends Filter<ILoggingEvent> {
 
     private static final Logger LOG = LoggerFactory.getLogger(RepeatFilter.class);
     /**
-     * This logger is never sampled, so that twenty harmless auth changes cannot hide a grant of the root role. It
-     * rate-limits its messages about failures itself.
+     * The name of the one logger that is never suppressed, so that twenty harmless auth changes cannot hide a grant of
+     * the root role. It rate-limits its messages about failures itself.
      */
     private static final String ACCESS_LOG = "io.garboard.proxy.call.AccessLog";
 

@@ -70,8 +70,7 @@ record PluginContext(ClassLoader loader) {
             if (method.getName().equals("equals")) {
                 return proxy == arguments[0];
             }
-            // Backup stores and key services can fail without halting the member, and so can the threads that they
-            // start.
+            // A crash of a thread that the plug-in starts halts the member only if the plug-in is a backend.
             boolean wasEssential = Supervisor.setEssential(isBackend);
             try {
                 return wrapResult(method.getReturnType(), invoke(target, method, arguments));
@@ -99,7 +98,8 @@ record PluginContext(ClassLoader loader) {
                 if (!writes || thrown instanceof StorageException || !Supervisor.isThreadShortage(thrown)) {
                     throw thrown;
                 }
-                // Retry here, since a batch is idempotent. Throwing TRANSIENT would promise that nothing was applied.
+                // The backend could not start a thread. Retry here, as the write is idempotent. Throwing TRANSIENT
+                // instead would wrongly promise the caller that nothing was written.
                 Supervisor.pauseForThread("the backend");
             }
         }

@@ -33,7 +33,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 
-/** The class archive's training workload: each kind of request from kube-apiserver, a kubelet and Prometheus. */
+/** Sends typical requests of kube-apiserver, a kubelet and Prometheus, to train the JVM's CDS archive. */
 public final class RehearsalRequests {
     private static final ByteString PREFIX = copyFromUtf8("/registry/");
     private static final ByteString PREFIX_END = copyFromUtf8("/registry0");

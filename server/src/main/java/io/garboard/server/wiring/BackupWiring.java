@@ -58,8 +58,8 @@ final class BackupWiring implements AutoCloseable {
             BackupConfig config = BackupConfig.read(file, providers);
             config.warnings().forEach(warning -> LOG.warn("--backup-config: {}", warning));
             if (config.keyService().isPresent()) {
-                // Use native AES-GCM. The JIT never compiles the JDK's for so few, large calls, so that one would take
-                // a quarter of a full backup's CPU time.
+                // Use native AES-GCM. Backups make too few calls for the JIT to compile the JDK's implementation, which
+                // would then take a quarter of a full backup's CPU time.
                 var unused = NativeCrypto.install();
             }
             return new BackupWiring(config, providers.open(config));
@@ -79,7 +79,7 @@ final class BackupWiring implements AutoCloseable {
         return backup;
     }
 
-    /** Returns the interval at which a cluster with writes saves a change file, or zero without backups. */
+    /** Returns the interval between incremental backups, or zero if backups are not configured. */
     Duration changesEvery() {
         return backup == null ? Duration.ZERO : backup.changesEvery();
     }

@@ -14,8 +14,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The settings that should be the same on all members. Paths and the providers' options are left out: they may differ, and may be
- * secret. Members of different releases compare these texts, so a changed spelling needs a new name.
+ * The settings that should be the same on all members. Paths and the providers' options are left out: they may differ,
+ * and may be secret. Members of different releases compare the values as text, so rename a setting if the format of its
+ * value changes.
  */
 final class ComparedSettings {
 

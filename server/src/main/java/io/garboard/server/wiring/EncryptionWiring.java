@@ -83,7 +83,7 @@ final class EncryptionWiring implements AutoCloseable {
         }
     }
 
-    /** Fails unless the member's key service unwraps the keyring of a restored state. */
+    /** Fails if a restored state has encrypted values, and the member's key service cannot unwrap its keyring. */
     static void checkKeys(EncryptionState state, List<String> neededKeys, ServerConfig server) throws IOException {
         if (neededKeys.isEmpty()) {
             return;
@@ -148,7 +148,7 @@ final class EncryptionWiring implements AutoCloseable {
         return new EncryptionWiring(encryption, unwrapper, service);
     }
 
-    /** Returns a decryptor for the rows of a backup. The key service unwraps the backup's keyring on every call. */
+    /** Returns a decryptor for a backup's rows. Unwraps its keyring anew with the key service, if there is one. */
     RowDecryptor backupDecryptor(EncryptionState state) throws IOException {
         if (unwrapper == null) {
             return RowDecryptor.IDENTITY;

@@ -83,7 +83,7 @@ final class HealthWiring implements AutoCloseable {
             check();
             return 1_000;
         }));
-        // Updating the waiting server and measuring volumes can block, so they have their own poller.
+        // Opening the temporary listeners and measuring volumes can block, so they have their own thread.
         pollers.add(MemberThreads.system().poll("health-io", () -> {
             waiting.update();
             volumes.measure();
@@ -105,7 +105,7 @@ final class HealthWiring implements AutoCloseable {
         activity = text;
     }
 
-    /** Monitors {@code network} for callers from another cluster, replacing the network of any earlier attempt. */
+    /** Monitors {@code network} for connections from another cluster. Replaces any earlier start attempt's network. */
     void watch(HttpPeerNetwork network) {
         foreignCaller = network::foreignCaller;
     }
@@ -176,7 +176,7 @@ final class HealthWiring implements AutoCloseable {
         return console;
     }
 
-    /** Call before serving clients. Closes the waiting server, which frees the client and console ports. */
+    /** Closes the temporary listeners of the startup, to free their ports. Call before serving clients. */
     void serving() {
         activity(() -> "");
         waiting.close();

@@ -81,8 +81,8 @@ record MemberStarter(
     }
 
     /**
-     * Completes the start of a member that is not self-managed. One that may have lost its disk waits before it serves
-     * clients and probes, so that its former cluster has time to contact it.
+     * Completes the start of a member that is not self-managed. If it may have lost its disk and it authenticates its
+     * peers, it waits before it serves clients and probes, so that its former cluster has time to contact it.
      */
     private Started completeStart(Started started) throws IOException, InterruptedException {
         RaftMember member = started.member();

@@ -28,9 +28,9 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Checks the configuration before an import or a backend conversion changes the data. After a failed start, operators
- * go back to the old image or flags, which need the old data. The backend and its options are tested by copying the
- * data. Every other start checks its ports and TLS files, so that it fails before bootstrapping a cluster.
+ * Checks the configuration before an import or a backend conversion changes the data, because after a failed start
+ * operators go back to the old image or flags, which need the old data. The import or conversion itself tests the
+ * backend and its options. All other starts check only ports and TLS files, to fail before bootstrapping a cluster.
  */
 final class Preflight {
     static final WalIdentity ANY_MEMBER = new WalIdentity(1, 1);

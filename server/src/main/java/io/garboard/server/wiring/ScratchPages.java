@@ -28,7 +28,7 @@ final class ScratchPages implements AutoCloseable {
     private static final int POSIX_FADV_DONTNEED = 4;
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-    /** The ratio of pause to scan time. Limits scans to 5 % of a core when thousands of connections slow them. */
+    /** The ratio of pause to scan time, to keep slow scans near 5 % of a core. A pause is at most one second. */
     private static final int PAUSE_FACTOR = 20;
 
     /** The C library's functions, which JNR-FFI binds by method name. */
@@ -44,8 +44,8 @@ final class ScratchPages implements AutoCloseable {
     private @Nullable Thread thread;
 
     /**
-     * Starts dropping pages, unless {@code cachedBytes} fit in memory beside the heap. In that case, rereading the
-     * files from disk would only slow the WAL.
+     * Starts dropping the directory's files from the page cache. Does nothing if {@code cachedBytes} fit in memory
+     * beside the heap, since rereading the files from disk would then only slow the WAL.
      */
     ScratchPages(Path directory, long cachedBytes) {
 
@@ -88,7 +88,7 @@ final class ScratchPages implements AutoCloseable {
     private static boolean shouldDrop(Path descriptor, Path directory) {
         try {
             Path file = Files.readSymbolicLink(descriptor);
-            // Skip hash table files: fadvise starts a writeback, whose thousands of small writes would delay the WAL.
+            // Skip the restore's on-disk hash table: fadvise would flush it in many small writes that delay the WAL.
             return file.startsWith(directory)
                     && !String.valueOf(file.getFileName()).startsWith(LatestRows.FILE_PREFIX);
         } catch (IOException e) {

@@ -100,7 +100,7 @@ final class ServerHost implements Startup.Host, StoreBackups.Host {
         }
     }
 
-    /** Checks the ports and TLS files before the start records a member list. Call after {@link #prepare}. */
+    /** Checks the ports and TLS files, so that a mistake fails before a bootstrap. Call after {@link #prepare}. */
     void checkNetwork() throws StartException, InterruptedException {
         // An import or conversion has already checked the ports, and this process may now hold some of them.
         if (checked) {
@@ -192,7 +192,7 @@ final class ServerHost implements Startup.Host, StoreBackups.Host {
         void run() throws IOException;
     }
 
-    /** Checks the configuration, then runs an import or conversion without the kubelet or systemd timing out. */
+    /** Checks the configuration, then runs an import or conversion. Prevents kubelet and systemd start timeouts. */
     private void change(Supplier<String> activity, Change change) throws IOException {
         try {
             warmUp.await();

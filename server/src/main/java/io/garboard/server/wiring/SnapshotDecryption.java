@@ -70,7 +70,8 @@ public final class SnapshotDecryption {
     private byte[] rewrite(byte[] stored) throws IOException {
         KeyValue row = withoutMembersLayer(stored);
         if (proxies != null && row.getKey().equals(ProxyKeys.ENCRYPTION)) {
-            // Clear the proxies' state, or they would assume the restored values are encrypted and leave them in clear.
+            // Clear the proxies' keyring, or they would think the restored values are encrypted, and never encrypt
+            // them.
             return row.toBuilder().clearValue().build().toByteArray();
         }
         KeyValue plain = proxies == null ? row : proxies.decrypt(row);

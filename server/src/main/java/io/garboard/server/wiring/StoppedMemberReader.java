@@ -37,8 +37,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a stopped member for {@code snapshot export} and {@code snapshot restore}, from a copy of its files. A {@link ScratchMember}
- * applies the WAL. A restore needs none if the backend has applied all of it.
+ * Reads a stopped member for {@code snapshot export} and {@code snapshot restore}, from a copy of its files. A
+ * {@link ScratchMember} applies the WAL. A restore can skip that if the backend has already applied the whole WAL.
  */
 public record StoppedMemberReader(ConfiguredBackends backends) implements StoppedDirectory {
     public static final String ONE_OF_SEVERAL =
@@ -187,7 +187,7 @@ public record StoppedMemberReader(ConfiguredBackends backends) implements Stoppe
                 throw new IOException(
                         "a member is running in " + source.root() + ": stop it first, or use snapshot save");
             }
-            // These hold the parts of an interrupted swap too.
+            // These directories also hold the files of any data replacement that a crash has interrupted.
             for (Name part : List.of(Name.STORAGE, Name.SNAP)) {
                 copyTree(source.path(part), target.path(part));
             }

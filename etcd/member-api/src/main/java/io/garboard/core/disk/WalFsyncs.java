@@ -11,7 +11,10 @@ package io.garboard.core.disk;
 public record WalFsyncs(long totalNanos, long slowTotalNanos, long runningNanos, long slowNanos, long slowAgoNanos) {
     public static final WalFsyncs NONE = new WalFsyncs(0, 0, 0, 0, 0);
 
-    /** Returns the longer duration of the running fsync and of the last slow one within the period; 0 if neither. */
+    /**
+     * Returns the duration of the running WAL write, or that of the last slow write if it took longer and ended within
+     * the last {@code periodNanos}. Returns 0 if there is neither.
+     */
     public long slowWithin(long periodNanos) {
         return Math.max(runningNanos, slowAgoNanos <= periodNanos ? slowNanos : 0);
     }

@@ -14,8 +14,8 @@ import static io.garboard.core.error.EtcdError.GrpcCode.UNKNOWN;
 import java.util.Locale;
 
 /**
- * Every failure that a client can see, with etcd's exact status code and text, and a few of our own. Clients compare the
- * text, so a constant is never reworded.
+ * The errors of the client API: etcd's, with their exact status codes and texts, and a few of Garboard's own. Clients
+ * compare the text, so a constant is never reworded.
  *
  * <p>Source: etcd's {@code api/v3rpc/rpctypes/error.go}.
  */
@@ -91,15 +91,15 @@ public enum EtcdError {
     TIMEOUT_CONNECTION_LOST(UNAVAILABLE, "etcdserver: request timed out, possibly due to connection lost"),
     /** Go's text for an expired deadline. A write gets it if it timed out while waiting for a leader. */
     DEADLINE_EXCEEDED(GrpcCode.DEADLINE_EXCEEDED, "context deadline exceeded"),
-    /** etcd assigns this error no status code, so clients get UNKNOWN. */
+    /** The requested operation is not known. etcd assigns this error no status code, so clients get UNKNOWN. */
     UNKNOWN_METHOD(UNKNOWN, "etcdserver: unknown method"),
-    /** etcd assigns this error no status code, so clients get UNKNOWN. */
+    /** A leadership transfer timed out. etcd assigns this error no status code, so clients get UNKNOWN. */
     TIMEOUT_LEADER_TRANSFER(UNKNOWN, "etcdserver: request timed out, leader transfer took too long"),
     TIMEOUT_APPLY_TOO_SLOW(UNAVAILABLE, "etcdserver: request timed out, waiting for the applied index took too long"),
 
     /** Garboard's own: a write was prepared under outdated encryption rules. The encryption layer retries it. */
     ENCRYPTION_CHANGED(UNAVAILABLE, "garboard: encryption changed while the request was on its way"),
-    /** Garboard's own: a data key is not unwrapped, for example during a key service outage. */
+    /** Garboard's own: a required encryption key is not available, for example during a key service outage. */
     KEYS_UNAVAILABLE(UNAVAILABLE, "garboard: the keys of encrypted values are not available"),
     /** Garboard's own: a stored value cannot be decrypted, and a retry will not help. */
     VALUE_UNREADABLE(DATA_LOSS, "garboard: an encrypted value cannot be decrypted"),
@@ -112,11 +112,11 @@ public enum EtcdError {
     ANSWER_TOO_LARGE_APPLIED(
             RESOURCE_EXHAUSTED,
             "grpc: trying to send message larger than max: the request was applied, do not repeat it; read apart from writing"),
-    /** Garboard's own error; etcd does not limit the size of a deletion. */
+    /** Garboard's own: a deletion covers more keys than fit into memory. etcd has no such limit. */
     DELETION_TOO_LARGE(
             RESOURCE_EXHAUSTED,
             "garboard: nothing was deleted, since so many keys do not fit into memory: delete a smaller range at a time"),
-    /** Garboard's own error; etcd does not limit the cost of comparisons. */
+    /** Garboard's own: a transaction's comparisons are too expensive. etcd has no such limit. */
     TOO_MUCH_COMPARED(
             RESOURCE_EXHAUSTED,
             "garboard: the transaction was not applied, since comparing took too long: compare fewer keys at a time"),

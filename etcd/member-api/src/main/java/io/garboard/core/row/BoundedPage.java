@@ -6,7 +6,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Keeps the first rows of a page, at least one, and drops the rest. etcd limits a page only by its number of rows. */
+/** Keeps the rows of a range response until they reach a byte limit, and drops the rest. etcd has no such limit. */
 public final class BoundedPage implements ResponseBuffer {
     private final long bytesMax;
 
@@ -36,7 +36,7 @@ public final class BoundedPage implements ResponseBuffer {
         truncated = false;
     }
 
-    /** The response with the kept rows. It has {@code more} if rows were dropped. */
+    /** Returns the response with the kept rows added, and with {@code more} set if any rows were dropped. */
     public RangeResponse addTo(RangeResponse response) {
         RangeResponse.Builder page = response.toBuilder().setMore(response.getMore() || truncated);
         rows.forEach(row -> page.addKvs(UnsafeByteOperations.unsafeWrap(row)));

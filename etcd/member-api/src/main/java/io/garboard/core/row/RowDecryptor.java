@@ -9,7 +9,6 @@ import io.garboard.core.error.EtcdError;
 @FunctionalInterface
 public interface RowDecryptor {
 
-    /** Returns every row unchanged, for a store without encryption. */
     RowDecryptor IDENTITY = row -> row;
 
     /**

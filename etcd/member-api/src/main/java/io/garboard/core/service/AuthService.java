@@ -54,7 +54,7 @@ public interface AuthService {
         return false;
     }
 
-    /** Returns the error for a caller that lacks root's permissions, or null. Guards methods that etcd lacks. */
+    /** Returns an error if the caller lacks root's permissions, or else null. A proxy always returns null. */
     @Nullable
     EtcdError refusesAdministration(RequestContext context);
 

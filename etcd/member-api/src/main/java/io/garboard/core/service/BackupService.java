@@ -11,8 +11,8 @@ public interface BackupService {
     void revision(ResponseCallback<Long> callback);
 
     /**
-     * Whether this member should write the backups. The named member does while it keeps up with the cluster, and
-     * otherwise the leader does. Two members may briefly both return true.
+     * Whether this member should write the backups. The named member always returns true. The leader does if no member
+     * is named, or the named one is missing, unreachable or receiving a snapshot. So two members may both return true.
      *
      * @param name the name of the preferred member; empty for the leader
      */
@@ -22,8 +22,8 @@ public interface BackupService {
     boolean canMark();
 
     /**
-     * Records the start of a backup timeline, or one of its files, in the replicated state. The mark took effect if its
-     * timeline is the last one in the returned lineage.
+     * Records in the replicated state that a member has started a timeline (its turn at writing backups), or has
+     * captured a backup file. The mark took effect if its timeline is the last one in the response.
      */
     void mark(BackupMark mark, ResponseCallback<BackupLineage> callback);
 

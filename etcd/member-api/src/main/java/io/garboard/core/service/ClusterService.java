@@ -19,7 +19,6 @@ public interface ClusterService {
     /** Adds a voter or a learner. The member gets a new id, even if its URLs were used before. */
     void memberAdd(RequestContext context, MemberAddRequest request, ResponseCallback<MemberAddResponse> callback);
 
-    /** Removes a member permanently. */
     void memberRemove(
             RequestContext context, MemberRemoveRequest request, ResponseCallback<MemberRemoveResponse> callback);
 

@@ -6,7 +6,6 @@ import org.jspecify.annotations.Nullable;
 @FunctionalInterface
 public interface Credentials {
 
-    /** The credentials of a request without a token. */
     Credentials NONE = () -> null;
 
     /** Returns the auth token as the client sent it, or null if there is none. */

@@ -14,14 +14,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The operations that the encryption layer needs from the store: keeping the replicated encryption state, and scanning
- * and replacing stored rows. Thread-safe; only {@link #scan} blocks.
+ * and replacing stored rows. Thread-safe. Only {@link #scan} and, in a proxy, {@link #ask} block.
  */
 public interface EncryptionService {
 
     /** Returns the state that this member has applied. Its version is 0 if encryption was never on. */
     EncryptionState state();
 
-    /** Registers a listener for each new state. It runs on one of the member's loops, and must not block. */
+    /** Registers a listener for each new encryption state. It may be called on any thread, and must not block. */
     void listen(Consumer<EncryptionState> listener);
 
     /** Replicates a state change. Fails with ENCRYPTION_CHANGED if the change is based on an outdated state. */
@@ -31,16 +31,16 @@ public interface EncryptionService {
     void rewrite(RewriteRows step, ResponseCallback<EncryptionState> callback);
 
     /**
-     * Reads stored rows in revision order, skipping tombstones.
+     * Reads stored rows in revision order, skipping tombstones. A proxy reads only current rows, in key order.
      *
-     * @param from the revision key to start at; empty for the first row
+     * @param from the cursor that the previous call returned; empty for the first row
      * @param rowsMax the maximum number of rows to examine
-     * @return the revision key to continue from, which is beyond {@code endRevision} if no rows remain
-     * @throws IOException if the backend failed
+     * @return the cursor to continue from; a revision key beyond {@code endRevision} if no rows remain
+     * @throws IOException if the rows cannot be read
      */
     byte[] scan(byte[] from, long endRevision, int rowsMax, RowVisitor visitor) throws IOException;
 
-    /** Sets the decryptor that is applied to each stored row before it enters a key space hash. */
+    /** Sets the decryptor that a member applies to each stored row before hashing it. A proxy ignores it. */
     void plainRows(RowDecryptor plainRows);
 
     /** Whether members erase replaced plaintext and keys from their files, and report that to {@link #ask}. */
@@ -52,9 +52,8 @@ public interface EncryptionService {
     boolean isLeader();
 
     /**
-     * Whether the first prefixes ever configured take effect at once, regardless of other members' settings. Puts under
-     * them then cannot succeed until a keyring exists. If false, all members write plaintext until their settings
-     * agree.
+     * Whether encryption is first turned on without waiting for all members to be configured for it. If so, puts under
+     * the configured prefixes fail until a keyring exists. If not, members write plaintext until their settings agree.
      */
     default boolean encryptsAtOnce() {
         return true;
@@ -67,10 +66,10 @@ public interface EncryptionService {
     void describe(Supplier<PeerEncryptionResponse> own);
 
     /**
-     * Polls every member, including this one, for its encryption status. A member that is unreachable, or too old to
-     * support the request, is listed with a null response.
+     * Collects the encryption status of every member, including this one. A member that is unreachable, or too old to
+     * support the request, has a null response. A proxy blocks to read the statuses, and throws if that fails.
      *
-     * @param done called once, on any thread, within a few seconds; must not block
+     * @param done called once with the statuses, on any thread; must not block
      */
     void ask(Consumer<List<MemberResponse>> done);
 

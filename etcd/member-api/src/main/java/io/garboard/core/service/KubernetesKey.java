@@ -65,7 +65,7 @@ public record KubernetesKey(String controlPlane, String resource, String namespa
         return !controlPlane.isEmpty();
     }
 
-    /** Whether the key is a Secret's, whose value must not be shown. Also true outside the configured prefixes. */
+    /** Whether the key may be a Secret's, and its value must be hidden: it has a directory named {@code secrets}. */
     public boolean isSecret() {
         return ("/" + resource + "/" + namespace + "/" + name).contains("/secrets/");
     }

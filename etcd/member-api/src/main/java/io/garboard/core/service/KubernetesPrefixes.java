@@ -35,7 +35,6 @@ public final class KubernetesPrefixes {
                 .toList());
     }
 
-    /** Returns a set of these prefixes and the given ones. */
     public KubernetesPrefixes and(String... etcdPrefixes) {
         return of(Stream.concat(prefixes.stream(), Stream.of(etcdPrefixes)).toList());
     }

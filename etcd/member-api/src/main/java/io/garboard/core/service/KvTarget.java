@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
  * The operation and key prefix of a KV request, for metrics, the log and {@code garboard top}.
  *
  * @param operation get, list, count, put, delete, txn-read or txn-write
- * @param directory the longest prefix, ending in a slash, that all the request's keys share
+ * @param directory the longest prefix of the key or range that ends in a slash and has at most 512 bytes; empty if
+ *     there is none. A transaction is represented by its first comparison, or else its first operation
  */
 public record KvTarget(String operation, ByteString directory) {
     private static final int DIRECTORY_BYTES_MAX = 512;

@@ -34,7 +34,7 @@ public interface MaintenanceService {
                 callback.map(own -> Map.of(own.getHeader().getMemberId(), own)));
     }
 
-    /** Returns free space to the file system without blocking other requests. Completes when no more can be freed. */
+    /** Returns the backend's free space to the file system. Unlike etcd, a Garboard member keeps serving meanwhile. */
     void defragment(RequestContext context, DefragmentRequest request, ResponseCallback<DefragmentResponse> callback);
 
     /** Computes a hash over all backend tables. */

@@ -37,12 +37,12 @@ public interface Member {
         return "";
     }
 
-    /** Whether a local stall may keep this member from applying what others commit. False if all disks stall. */
+    /** Whether this member may be falling behind the others, because its backend or its WAL is stalled. */
     default boolean fallsBehind() {
         return false;
     }
 
-    /** Returns the heap budget that connections are charged to. Call once: the default creates a new budget. */
+    /** Returns the member's heap budget. Keep the result, since the default method creates a new budget each time. */
     default HeapBudget heap() {
         return new HeapBudget(Runtime.getRuntime().maxMemory());
     }

@@ -28,7 +28,7 @@ public enum MemberMetric {
     READ_INDEXES_FAILED(Type.COUNTER, "etcd_server_read_indexes_failed_total", "Failed read indexes seen."),
     QUOTA_BYTES(Type.GAUGE, "etcd_server_quota_backend_bytes", "The current storage quota."),
     CURRENT_REVISION(Type.GAUGE, "etcd_debugging_mvcc_current_revision", "The current revision."),
-    /** The value is -1 before the first compaction, as in etcd. */
+    /** The revision of the last compaction; -1 before the first one, as in etcd. */
     COMPACT_REVISION(Type.GAUGE, "etcd_debugging_mvcc_compact_revision", "The last compaction's revision."),
     COMPACT_KEYS(Type.COUNTER, "etcd_debugging_mvcc_db_compaction_keys_total", "Rows compacted."),
     TOTAL_PUT_SIZE_BYTES(Type.GAUGE, "etcd_debugging_mvcc_total_put_size_in_bytes", "Bytes put."),

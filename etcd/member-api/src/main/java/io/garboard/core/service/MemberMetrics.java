@@ -18,7 +18,7 @@ public interface MemberMetrics {
     /** Returns how many learner promotions failed on this leader, for each of etcd's reasons that has occurred. */
     Map<String, Long> learnerPromotionsFailed();
 
-    /** Returns how many leadership moves this member has reported, by reason. The set of reasons is fixed. */
+    /** Returns how often this member gave up or took the leadership, by reason. The set of reasons is fixed. */
     default Map<String, Long> leadershipMoves() {
         return Map.of();
     }

@@ -9,9 +9,9 @@ public interface PendingChanges {
         NOT_WRITER,
         /** The changes have yet to be read from the key space. */
         READING,
-        /** Saving is waiting for the backup store. */
+        /** The backup of the changes is waiting for the backup store to respond. */
         AWAITING_STORE,
-        /** The changes are saved, or waiting would not help. */
+        /** The compaction may proceed: the changes are backed up, or waiting would not help. */
         SETTLED
     }
 

@@ -25,7 +25,7 @@ public final class Ranges {
         return ByteString.copyFrom(new byte[1]);
     }
 
-    /** Finds the oldest uncompacted revision by binary search, because etcd's API does not report it. */
+    /** Finds the oldest readable revision between a compacted and a readable one, since etcd does not report it. */
     public static long oldestRevision(long compacted, long readable, Probe probe) throws IOException {
         long low = compacted;
         long high = readable;

@@ -75,7 +75,10 @@ public final class RequestContext {
         return timeoutNanos;
     }
 
-    /** Whether the client joins the fragments of a watch response without having asked for them, as etcd's Go client does. */
+    /**
+     * Whether the client reassembles fragmented watch responses even if it did not ask for fragments, as etcd's Go
+     * client does.
+     */
     public boolean joinsFragments() {
         return joinsFragments;
     }

@@ -20,8 +20,8 @@ public interface ResponseCallback<T> {
     void fail(EtcdError error);
 
     /**
-     * Runs a task on the thread that encodes responses, so that post-processing such as decryption does not delay the
-     * member's loops. The task must then complete this callback.
+     * Runs post-processing, such as decryption, which must then complete this callback. By default the task runs on the
+     * calling thread. For a client's request it runs on the connection's event loop, not on the member's loops.
      */
     default void execute(Runnable task) {
         task.run();

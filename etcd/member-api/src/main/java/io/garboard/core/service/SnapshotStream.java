@@ -38,7 +38,7 @@ public interface SnapshotStream {
         };
     }
 
-    /** Returns the next chunk, or null if none is ready; {@code onReady} is called later. One thread at a time. */
+    /** Returns the next chunk, or null if none is ready or the stream has ended. Call from one thread at a time. */
     @Nullable
     SnapshotResponse poll();
 
@@ -50,7 +50,6 @@ public interface SnapshotStream {
         return null;
     }
 
-    /** Whether the last chunk has been polled. */
     boolean isComplete();
 
     /** Returns the error that ended the stream early, or null if there is none. */

@@ -1,8 +1,8 @@
 package io.garboard.core.service;
 
 /**
- * Describes writes that are being refused for lack of space. If no single offender has filled the space, both the
- * control plane and the resource are empty.
+ * Describes writes that are being refused for lack of space. If no single control plane or resource is to blame, both
+ * {@code controlPlane} and {@code resource} are empty.
  *
  * @param controlPlane the control plane's {@code --etcd-prefix}; empty outside Kubernetes
  * @param resource as kubectl names it; empty for a whole control plane; the prefix if a prefix quota refuses all its

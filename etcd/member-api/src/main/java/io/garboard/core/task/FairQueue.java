@@ -20,7 +20,6 @@ public final class FairQueue<K, T> {
 
     private int size;
 
-    /** Creates a queue that holds up to {@code maxPerOwner} tasks per owner, and {@code max} in total. */
     public FairQueue(int maxPerOwner, int max) {
         this.maxPerOwner = maxPerOwner;
         this.max = max;

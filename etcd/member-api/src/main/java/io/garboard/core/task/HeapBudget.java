@@ -11,7 +11,7 @@ import java.util.function.LongSupplier;
  */
 public final class HeapBudget {
 
-    // Thresholds for keys plus clients, in 32nds of the usable heap. The top 2/32 are kept for the backup self-test.
+    // Limits on the heap of keys plus clients, in 32nds of the usable heap. The last 2/32 are for restoring backups.
     private static final int NEW_KEYS = 26;
     private static final int NEW_CLIENTS = 27;
     private static final int UPDATES = 28;
@@ -20,7 +20,7 @@ public final class HeapBudget {
     /** The 32nds of the heap reserved for clients, so that API servers and operators can reach a full member. */
     private static final int CLIENTS_MIN = 4;
 
-    /** The heap that is always available to responses: two values of etcd's maximum size. */
+    /** The minimum heap for requests, however much keys and clients use: two values of etcd's maximum size. */
     public static final long REQUEST_BYTES_MIN = 3 << 20;
 
     public enum Part {
@@ -71,7 +71,10 @@ public final class HeapBudget {
         return usableBytes / 32 * thirtySeconds;
     }
 
-    /** Returns the limit for new keys. All three ceilings apply to key bytes plus {@link #borrowedByClients}. */
+    /**
+     * Returns the heap usage at which new keys are refused. This and the other two ceilings are compared with the bytes
+     * of {@link Part#KEYS} plus {@link #borrowedByClients}.
+     */
     public long newKeysCeiling() {
         return share(NEW_KEYS - CLIENTS_MIN);
     }
@@ -94,7 +97,10 @@ public final class HeapBudget {
         return Math.max(0, usedBytes(Part.CLIENTS) - share(CLIENTS_MIN));
     }
 
-    /** Whether a new watcher fits. The limit is above that for connections, so the last ones can still watch. */
+    /**
+     * Whether the heap has room for another watcher. The limit is a little higher than that for connections, so that
+     * the last admitted connections can still watch.
+     */
     public boolean admitsWatcher() {
         return hasClientRoom(share(1) / 2);
     }

@@ -10,7 +10,7 @@ public final class HeapShare {
 
     private HeapShare() {}
 
-    /** Returns the heap left for data and clients. Limits based on the total would overcommit a small heap. */
+    /** Returns the part of a heap that is left for data and clients after an idle member's needs; at least half. */
     public static long usableBytes(long heapBytes) {
         return Math.max(heapBytes / 2, heapBytes - BASE_BYTES);
     }

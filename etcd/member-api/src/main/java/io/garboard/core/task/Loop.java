@@ -25,6 +25,6 @@ public interface Loop {
         wake();
     }
 
-    /** Calls the body one last time, and waits for that call to return. Must not be called from the body. */
+    /** Stops the loop. If it is running, waits for one last call of the body. Must not be called from the body. */
     void close();
 }

@@ -26,7 +26,7 @@ public interface MemberThreads {
     /** Creates a loop without starting it. */
     Loop loop(String name, Loop.Body body);
 
-    /** Creates a detector for a loop on a {@link #background} worker. Other workers and loops already have one. */
+    /** Creates a stall detector for a loop that runs on a {@link #background} worker, which has none of its own. */
     default StallDetector stallDetector(String name) {
         return new StallDetector(name);
     }

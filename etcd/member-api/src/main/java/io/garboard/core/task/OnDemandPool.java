@@ -32,7 +32,7 @@ final class OnDemandPool implements Worker {
 
     // Guarded by lock.
     private final Queue<Runnable> waiting = new ArrayDeque<>();
-    /** The most recently used thread gets the next task, so that the others can end after a burst. */
+    /** The idle threads. The most recently used gets the next task, so that the others can end after a burst. */
     private final Deque<Condition> idle = new ArrayDeque<>();
 
     private int threads;

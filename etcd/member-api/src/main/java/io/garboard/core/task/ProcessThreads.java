@@ -21,7 +21,7 @@ public final class ProcessThreads {
 
     private static final Worker SHARED = pool("shared", Integer.MAX_VALUE);
 
-    /** Separate from the shared pool, so that a blocked poller delays no health probe during a thread shortage. */
+    /** Runs delayed tasks, such as health probes. In the shared pool, a blocked poller could hold the only thread. */
     private static final Worker DELAYED = pool("delayed", Integer.MAX_VALUE);
 
     private ProcessThreads() {}
@@ -73,7 +73,7 @@ public final class ProcessThreads {
         }
     }
 
-    /** Returns false if the action could not start its thread. */
+    /** Runs an action that starts a thread. Returns false if the system is out of threads. */
     static boolean tryStart(Runnable start) {
         try {
             start.run();

@@ -28,7 +28,7 @@ public final class StallDetector implements AutoCloseable {
     private long completedAtLastCheck;
     private int checksWithoutProgress;
 
-    /** Loaded on first use, so that a simulation starts no timer. */
+    /** Holds the registered detectors and checks them. Loaded on first use, so that a simulation starts no timer. */
     private static final class Registry {
         static final Set<StallDetector> ALL = ConcurrentHashMap.newKeySet();
 
@@ -54,7 +54,6 @@ public final class StallDetector implements AutoCloseable {
         begun.incrementAndGet();
     }
 
-    /** Records that a task or step has finished. */
     public void complete() {
         completed.incrementAndGet();
     }

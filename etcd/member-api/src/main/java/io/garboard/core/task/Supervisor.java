@@ -36,7 +36,7 @@ public final class Supervisor {
 
     private static volatile @Nullable BiConsumer<String, Throwable> halt;
 
-    /** Guarded by {@code Supervisor.class}. */
+    /** The earliest time for the next warning of a thread shortage. Guarded by {@code Supervisor.class}. */
     private static long nextWarningNanos = System.nanoTime();
 
     private Supervisor() {}
@@ -73,7 +73,7 @@ public final class Supervisor {
         }
     }
 
-    /** Halts the process, because a loop, a poller or a task has ended with {@code cause}. */
+    /** Handles the failure of a loop, poller or task: halts the process, or only logs if no handler is installed. */
     public static void failed(String name, Throwable cause) {
         BiConsumer<String, Throwable> handler = halt;
         if (handler == null) {
@@ -83,7 +83,7 @@ public final class Supervisor {
         }
     }
 
-    /** Wraps a task for an executor that would swallow its failure. */
+    /** Wraps a task so that its failure goes to {@link #failed}, instead of being swallowed by its executor. */
     public static Runnable supervised(String name, Runnable task) {
         return () -> {
             try {

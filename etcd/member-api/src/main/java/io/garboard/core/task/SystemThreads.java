@@ -7,7 +7,6 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
-/** The production {@link MemberThreads}, which uses real threads. */
 final class SystemThreads implements MemberThreads {
 
     /** Two wake-up times that differ by less than this are treated as equal. */

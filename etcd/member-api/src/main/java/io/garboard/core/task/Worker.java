@@ -3,7 +3,7 @@ package io.garboard.core.task;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 
-/** A thread-safe executor. A task that throws halts the process: see {@link Supervisor}. */
+/** A thread-safe executor. Until it is closed, a task's failure goes to {@link Supervisor#failed}. */
 public interface Worker extends Executor {
 
     /**

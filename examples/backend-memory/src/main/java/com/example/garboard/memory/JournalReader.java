@@ -8,7 +8,6 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** Reads a journal when a storage is opened. */
 final class JournalReader {
 
     private static final int BUFFER_BYTES = 1 << 20;

@@ -215,7 +215,7 @@ final class MemoryStorage implements StateMachineStorage {
             closed = true;
             try {
                 force();
-                // The second fsync persists the known length, which the first call wrote to the header.
+                // Fsync again, because the first call updated the journal's header only after its fsync.
                 force();
                 journal.close();
             } catch (IOException e) {

@@ -160,7 +160,6 @@ final class SortedRows {
             }
         }
 
-        /** Moves to the next row and returns whether there is one. */
         boolean next() {
             current = ahead.poll();
             if (current == null) {

@@ -11,8 +11,8 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.WriteOptions;
 
 /**
- * A batch that keeps count of the live bytes. The quota needs a figure that falls with a delete, and RocksDB's
- * estimates fall only with a compaction.
+ * A write batch that also updates the stored total size of all rows. The storage quota needs a size that falls with
+ * each delete, whereas RocksDB's estimates fall only when it compacts its files.
  */
 final class CountingBatch implements WriteBatch.Visitor, AutoCloseable {
 

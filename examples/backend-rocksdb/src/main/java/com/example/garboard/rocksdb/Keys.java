@@ -4,7 +4,10 @@ import io.garboard.spi.storage.Table;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
-/** All tables share one column family, so a flush is atomic. A stored key is the table's name, a 0, and the key. */
+/**
+ * Encodes a key as the table's name, a zero byte and the key. All tables thus share one column family, which RocksDB
+ * flushes atomically.
+ */
 final class Keys {
 
     private Keys() {}

@@ -31,7 +31,7 @@ import org.rocksdb.Options;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 
-/** Commits go to the memtable, and {@link #sync} flushes it. A crash loses only the latest memtables, each whole. */
+/** The RocksDB backend. Commits go to the memtable, which {@link #sync} flushes. A crash loses unflushed commits. */
 final class RocksStorage implements StateMachineStorage {
 
     private static final long MIB = 1 << 20;
@@ -104,7 +104,7 @@ final class RocksStorage implements StateMachineStorage {
         });
     }
 
-    /** Reports FULL early: RocksDB would notice only in a flush, after it has accepted the batch. */
+    /** Throws FULL if the disk lacks space. RocksDB would notice only in a flush, after it has accepted the batch. */
     private void requireSpace(long bytes) throws RocksDBException, StorageException {
         long needed = bytes + memtableBytes() + 4 * MIB;
         if (files.toFile().getUsableSpace() < needed) {

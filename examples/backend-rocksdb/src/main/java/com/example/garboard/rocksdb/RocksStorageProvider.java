@@ -22,7 +22,7 @@ public final class RocksStorageProvider implements StateMachineStorageProvider {
     private static final StorageOption BLOCK_CACHE = new StorageOption(
             "block-cache-bytes", "33554432", "Size of the block cache, outside the heap: 1 MiB to 1 TiB.");
 
-    /** Free disk space needed to extract the native library: up to 20 MB until the process exits, plus a margin. */
+    /** The free disk space needed to extract the native library, which takes up to 20 MB. The rest is a margin. */
     private static final long EXTRACTION_BYTES = 64 << 20;
 
     @Override

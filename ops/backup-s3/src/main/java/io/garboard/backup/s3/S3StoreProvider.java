@@ -52,7 +52,7 @@ public final class S3StoreProvider implements BackupStoreProvider {
 
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);
 
-    /** Exceeds the number of pooled connections, since an attempt may fail on each one that a server has closed. */
+    /** The most attempts per request. Exceeds the usual number of pooled connections, which may all be stale. */
     private static final int ATTEMPTS = 6;
 
     private final Map<String, String> environment;

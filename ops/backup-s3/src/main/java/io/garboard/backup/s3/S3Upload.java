@@ -19,7 +19,7 @@ import software.amazon.awssdk.services.s3.model.CompletedPart;
  */
 final class S3Upload extends BackupStore.NewFile {
 
-    /** S3 allows 10,000 parts, so this size limits an object to about 160 GB. */
+    /** The size of each part of a multipart upload. S3 allows 10,000 parts, so an object can have about 160 GB. */
     private static final int PART_BYTES = 16 << 20;
 
     private static final int INITIAL_BUFFER_BYTES = 64 << 10;

@@ -20,8 +20,8 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Collects the latest changes under each requested prefix. A prefix is watched from its first request until 30 seconds
- * after its last. Confined to one thread.
+ * Collects the latest changes under each requested prefix. A prefix is watched from its first request until at least 30
+ * seconds after its last. Confined to one thread.
  */
 public final class RecentChanges implements AutoCloseable {
 

@@ -13,14 +13,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** Combines the cluster overviews and findings of several members. */
 public final class Overviews {
     private static final Comparator<Finding> WORST_FIRST = Comparator.comparing(
                     (Finding finding) -> !finding.getUrgent())
             .thenComparing(finding -> ProblemCode.parse(finding.getCode()).orElse(ProblemCode.DATA_SET_ASIDE))
             .thenComparing(Finding::getText);
 
-    /** Ranks findings by their error, vaguest first: none, any, a peer timeout, a peer error with a known cause. */
+    /**
+     * Orders findings by how specific their error is: no error, an error unrelated to peer connections, a connection
+     * error of unknown cause, and last a connection error of known cause.
+     */
     static final Comparator<Finding> EVIDENCE = Comparator.comparing(
                     (Finding finding) -> !finding.getErrorKind().isEmpty())
             .thenComparing(finding -> !finding.getError().isEmpty())
@@ -69,7 +71,7 @@ public final class Overviews {
                         .build();
     }
 
-    /** Starts from the overview that reached the most members, and adds the members that only others reached. */
+    /** Merges overviews: takes the one that reached the most members, and adds members that only others reached. */
     public static OverviewResponse combine(List<OverviewResponse> responses) {
         List<OverviewResponse> bestFirst = responses.stream()
                 .sorted(Comparator.comparing(OverviewResponse::getPartial)

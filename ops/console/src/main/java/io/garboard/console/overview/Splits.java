@@ -35,7 +35,10 @@ public final class Splits {
                         .finding("garboard status", now.toEpochMilli()));
     }
 
-    /** A member that leads alone, while a cluster with another leader lists it: it was forced, or has bootstrapped on an empty disk. */
+    /**
+     * Reports a split if a member leads a one-member cluster while a cluster with another leader lists it, as after
+     * {@code --force-new-cluster} or a bootstrap on an empty disk.
+     */
     public static Optional<Finding> ofListedMember(List<OverviewResponse> responses, Instant now) {
         return responses.stream()
                 .filter(alone ->

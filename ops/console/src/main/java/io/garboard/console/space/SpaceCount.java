@@ -96,7 +96,6 @@ final class SpaceCount implements ResponseBuffer {
         return response;
     }
 
-    /** Counts one encoded {@code mvccpb.KeyValue}. */
     private void add(ByteBuffer memory, int offset, int sizeBytes) {
         row.read(memory, offset, sizeBytes);
         rows++;
@@ -190,12 +189,10 @@ final class SpaceCount implements ResponseBuffer {
                 .toList();
     }
 
-    /** Returns the largest objects, in descending order of size. */
     List<ObjectUsage> largest() {
         return objects(largest);
     }
 
-    /** Returns the most often written objects, in descending order of writes. */
     List<ObjectUsage> mostWritten() {
         return objects(mostWritten);
     }

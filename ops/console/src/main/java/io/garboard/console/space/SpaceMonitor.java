@@ -24,9 +24,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reports storage usage on demand, and always keeps a day of size samples. A request for a stale result triggers a new
- * scan, which is throttled to leave most of the time to clients. A large store gets an estimate until its first scan
- * ends. Thread-safe; scans run on the given executor, and block it.
+ * Reports storage usage on demand, and always keeps a day of size samples. A request that finds the result stale starts
+ * a new scan, which is throttled to leave most of the time to clients. A large store gets an estimate until its first
+ * scan ends. Thread-safe; scans run on the given executor, and block it.
  */
 public final class SpaceMonitor {
 
@@ -51,7 +51,7 @@ public final class SpaceMonitor {
     private final MemberMetrics metrics;
     private final InstantSource clock;
     private final ScheduledExecutorService thread;
-    /** Guarded by itself. */
+    /** The last day's size samples, one per minute, oldest first. Guarded by itself. */
     private final Deque<SpaceSample> history = new ArrayDeque<>();
 
     private volatile @Nullable ScanResult latest;

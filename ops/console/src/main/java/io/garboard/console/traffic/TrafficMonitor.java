@@ -34,14 +34,14 @@ public final class TrafficMonitor {
     private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(2);
     private static final long IDLE_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
     private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
-    /** The maximum sampling rate, which is enough to identify the busy clients. */
+    /** About how many requests per second are sampled under load, which is enough to identify the busy clients. */
     private static final int SAMPLES_PER_SECOND = 1_000;
 
     private static final int FLOWS_MAX = 10_000;
     private static final int FLOWS_SHOWN = 500;
     private static final int SLOW_SHOWN = 100;
 
-    /** Groups requests by values that are cheap to get. {@code directory} is the key up to its last slash. */
+    /** The values by which requests are grouped. {@code directory} is the key prefix from {@link KvTarget}. */
     record FlowKey(String operation, ByteString directory, Caller caller) {
 
         private Flow named(KubernetesPrefixes kubernetes) {
@@ -98,7 +98,7 @@ public final class TrafficMonitor {
     private volatile @Nullable Period current;
 
     private volatile long lastPollNanos;
-    /** Guarded by this. */
+    /** The traffic of the last completed period. Guarded by this. */
     private TrafficResponse last = TrafficResponse.getDefaultInstance();
 
     public TrafficMonitor(KubernetesPrefixes kubernetes, InstantSource clock, LongSupplier nanoClock) {

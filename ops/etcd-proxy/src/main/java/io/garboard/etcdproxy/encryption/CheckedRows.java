@@ -5,7 +5,7 @@ import io.garboard.core.row.ResponseBuffer;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
-/** Looks for {@link Ciphertexts} in the rows of a list as they pass into its buffer. Confined to one thread at a time. */
+/** Checks the rows of a range response for values that are still encrypted. Confined to one thread at a time. */
 final class CheckedRows implements ResponseBuffer {
     private final ResponseBuffer target;
 

@@ -27,7 +27,8 @@ import java.util.stream.Stream;
 /**
  * The KV service between the encryption layer and the upstream etcd. A put under a current, former or configured
  * encrypted prefix is wrapped in a transaction that compares the encryption state. If the state has changed, the put
- * fails with ENCRYPTION_CHANGED, and the encryption layer retries. Other requests pass through unchanged.
+ * fails with ENCRYPTION_CHANGED, and the encryption layer retries. All requests except compactions fail while this
+ * proxy's {@link Registration} is stale.
  */
 final class GuardedKv implements KvService {
 
@@ -51,7 +52,7 @@ final class GuardedKv implements KvService {
         this.configured = configured;
     }
 
-    /** Fails the request if this proxy's registration is stale, since the encryption state may have changed. */
+    /** Whether this proxy has refreshed the encryption state recently enough to serve. If not, fails the request. */
     private boolean isCurrent(ResponseCallback<?> callback) {
         if (registration.isCurrent()) {
             return true;
@@ -161,7 +162,7 @@ final class GuardedKv implements KvService {
         }));
     }
 
-    /** Deletes without checking the encryption state: no value is written, and old values are returned as stored. */
+    /** Forwards the deletion unchanged, since it writes no value. Fails if this proxy's registration is stale. */
     @Override
     public void deleteRange(
             RequestContext context, DeleteRangeRequest request, ResponseCallback<DeleteRangeResponse> callback) {

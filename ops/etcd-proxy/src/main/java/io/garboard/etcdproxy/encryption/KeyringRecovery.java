@@ -53,9 +53,9 @@ final class KeyringRecovery {
     }
 
     /**
-     * Brings this proxy's state and the stored one into agreement, or sets {@link SharedStateKey#error}.
+     * Brings this proxy's encryption state and the stored one into agreement, or sets {@link SharedStateKey#error}.
      *
-     * @param known the current state from before {@code read} was requested
+     * @param known the state that this proxy had in memory before it requested {@code read}
      * @param configured the prefixes in this proxy's configuration
      */
     void reconcile(SharedState known, Register read, List<ByteString> configured) throws IOException {

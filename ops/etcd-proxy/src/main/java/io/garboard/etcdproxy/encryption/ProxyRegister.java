@@ -28,8 +28,8 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * The registry of an upstream's proxies. Each has a key there, attached to its lease, and the oldest is the leader.
- * Confined to one thread, except for {@link #read}.
+ * The registry of the proxies in front of one etcd. Each has a key in that etcd, attached to its lease, and the
+ * longest-registered proxy is the leader. Confined to one thread, except for {@link #read}.
  */
 final class ProxyRegister {
 
@@ -56,7 +56,6 @@ final class ProxyRegister {
             .setSortOrder(SortOrder.ASCEND)
             .build();
 
-    /** A registered proxy, and the status that it has published. */
     record Registered(long id, boolean self, ProxyPresence presence) {}
 
     /** The proxy registry and the encryption state at one revision. {@code proxies} is sorted oldest first. */

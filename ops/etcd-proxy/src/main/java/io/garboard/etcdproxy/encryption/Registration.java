@@ -11,8 +11,8 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.LongSupplier;
 
 /**
- * Keeps this proxy in the {@link ProxyRegister}. Other proxies change the encryption state without waiting for an
- * expired proxy, so this one must stop serving before it expires. {@link #renew} is confined to one thread.
+ * Keeps this proxy in the {@link ProxyRegister}. Once its entry expires, other proxies change the encryption state
+ * without waiting for it, so it must stop serving before then. {@link #renew} is confined to one thread.
  */
 final class Registration {
     private final ProxyRegister register;

@@ -39,7 +39,6 @@ record SharedState(
     static final RequestOp READ =
             Txns.range(RangeRequest.newBuilder().setKey(KEY).build());
 
-    /** The state when the key does not exist. */
     static final SharedState NONE = of(EncryptionState.getDefaultInstance(), 0);
 
     static SharedState of(EncryptionState state, long modRevision) {

@@ -8,7 +8,7 @@ import io.garboard.core.encryption.rules.StateChanges;
 import java.util.HashSet;
 import java.util.Set;
 
-/** The transitions that differ from a member's {@link StateChanges}, because etcd's history cannot be rewritten. */
+/** The changes of a proxy's encryption state that differ from {@link StateChanges}, as etcd's history is read-only. */
 final class SharedStateChanges {
 
     private SharedStateChanges() {}
@@ -34,7 +34,7 @@ final class SharedStateChanges {
                 .build();
     }
 
-    /** Starts a new re-encryption of all values. */
+    /** Returns the state with a new re-encryption of all values started. */
     static EncryptionState reencrypting(EncryptionState state, long revision) {
         return state.toBuilder()
                 .setReencryption(Reencryption.newBuilder()
@@ -43,14 +43,14 @@ final class SharedStateChanges {
                 .build();
     }
 
-    /** Accepts plaintext at any revision, because old revisions are never rewritten. */
+    /** Returns the state with plaintext accepted at any revision, because a proxy cannot rewrite old revisions. */
     static EncryptionState allowingPlaintext(EncryptionState next) {
         return next.getSecretPrefixesCount() == 0
                 ? next
                 : next.toBuilder().setPlainUntilRevision(Long.MAX_VALUE).build();
     }
 
-    /** Keeps the old keyring and former prefixes, which old revisions need until {@link #droppingFormerPrefixes}. */
+    /** Returns {@code next} with the keyring and former prefixes of {@code old}, which old revisions still need. */
     static EncryptionState keepingKeys(EncryptionState old, EncryptionState next) {
         return next.toBuilder()
                 .setKeyring(old.getKeyring())
@@ -61,7 +61,7 @@ final class SharedStateChanges {
                 .build();
     }
 
-    /** Whether re-encryption is complete, so that only old revisions need the former prefixes. */
+    /** Whether there are formerly encrypted prefixes whose current values have all been decrypted. */
     static boolean onlyHistoryNeedsFormerPrefixes(EncryptionState state) {
         return state.getReencryption().getComplete()
                 && state.getReencryption().getUnreadable() == 0

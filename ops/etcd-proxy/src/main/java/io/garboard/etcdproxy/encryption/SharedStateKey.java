@@ -40,7 +40,7 @@ final class SharedStateKey {
         return error;
     }
 
-    /** Blocks all writes that depend on the state; an empty text allows them again. */
+    /** Sets why the stored encryption state is unusable, which blocks writes that need it. Empty unblocks them. */
     void setError(String text) {
         error = text;
     }

@@ -19,7 +19,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
 
-/** Changes the shared state by transactions, once every registered proxy is ready for the change. Thread-safe. */
+/**
+ * Changes the proxies' shared encryption state. A change that starts a re-encryption is refused until every registered
+ * proxy has seen the current state. Thread-safe.
+ */
 final class StateTransitions {
     private final SharedStateKey shared;
     private final ProxyRegister register;

@@ -21,7 +21,7 @@ import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Rewrites the upstream's values, and drops old prefixes and keys once their history is compacted. Thread-safe. */
+/** Re-encrypts the upstream's values, and drops old prefixes and keys after compaction. Thread-safe. */
 record UpstreamReencryption(SharedStateKey shared, UpstreamRows rows) {
     private static final Logger LOG = LoggerFactory.getLogger(UpstreamReencryption.class);
 

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 /** Reads the upstream's rows under the encrypted prefixes, without decrypting them. Thread-safe; reads block. */
 final class UpstreamRows {
 
-    /** A rewrite takes one operation per row and one for the state; etcd allows 128 in a transaction. */
+    /** The most rows or prefixes per transaction. Each takes one of the 128 operations that etcd allows. */
     private static final int ROWS_MAX = 50;
     /** Fills the revision part of a scan cursor with zeros, since the upstream is scanned by key. */
     private static final byte[] CURSOR_START = new byte[Long.BYTES];

@@ -33,37 +33,40 @@ import java.util.Collection;
  */
 public final class Takeover {
 
-    /** The key written to the target to commit the switch. Its value is the source's {@code CopyMark.valueOf} id. */
+    /** The key that commits a migration when written to the target. Its value is the source's cluster id in hex. */
     public static final ByteString KEY = ByteString.copyFromUtf8("/garboard/took-over-from");
 
     /**
-     * The key written to the source before it is fenced, with the source's id as value. Unlike the fence it survives
+     * The key written to the source before an alarm blocks its writes, with the source's id as value. It survives
      * {@code etcdctl alarm disarm}. A proxy that finds it must ask the target which cluster is in use.
      */
     public static final ByteString SWITCHING_KEY = ByteString.copyFromUtf8("/garboard/switching-from");
 
-    /** How long a proxy may serve reads from the source, from the start of a check that found no fence. */
+    /** How long a proxy may serve reads from the source, from the start of a check that found it still in use. */
     public static final long READ_LEASE_MILLIS = 600;
 
-    /** The wait between fence and commit: the read lease, plus a margin for clock drift. */
+    /** The wait between blocking the source's writes and switching: the read lease plus a margin for clock drift. */
     public static final long PAUSE_MILLIS = 700;
 
-    /** The upper 32 bits of a fence's member id: "garb" in ASCII. */
+    /** The upper 32 bits of the fake member id in the alarms that block the source's writes: "garb" in ASCII. */
     private static final long FENCE = 0x67617262L;
 
     private Takeover() {}
 
-    /** Returns the member id for a fence's alarms. Each attempt has its own, so a rollback lifts no other fence. */
+    /**
+     * Returns the fake member id for the alarms that block the source's writes. Each migration attempt has its own, so
+     * that its rollback does not disarm the alarms of another.
+     */
     public static long fenceId(int attempt) {
         return FENCE << 32 | Integer.toUnsignedLong(attempt);
     }
 
-    /** Whether the alarm belongs to a fence rather than to a real member. */
+    /** Whether a migration raised the alarm to block writes, rather than a real member. */
     public static boolean isFence(AlarmMember alarm) {
         return alarm.getMemberID() >>> 32 == FENCE;
     }
 
-    /** Whether a migration has fenced the cluster. Only CORRUPT counts, since NOSPACE alone allows deletes. */
+    /** Whether a migration has blocked the cluster's writes. Only CORRUPT counts, since NOSPACE allows deletes. */
     public static boolean isFenced(Collection<AlarmMember> alarms) {
         return alarms.stream().anyMatch(alarm -> isFence(alarm) && alarm.getAlarm() == AlarmType.CORRUPT);
     }

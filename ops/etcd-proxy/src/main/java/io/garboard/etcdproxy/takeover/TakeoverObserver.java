@@ -37,7 +37,7 @@ public final class TakeoverObserver {
     public enum Verdict {
         /** The upstream is in use, until at least {@link Takeover#READ_LEASE_MILLIS} after the check began. */
         UPSTREAM,
-        /** The upstream is fenced or down, and the successor had not taken over when the check began. */
+        /** The upstream is down or a migration blocks its writes, but the successor had not taken over at the check. */
         PENDING,
         /** The successor is in use. This is final. */
         SUCCESSOR,
@@ -117,12 +117,12 @@ public final class TakeoverObserver {
                 && next.takeover.getModRevision() > own.takeover.getModRevision();
     }
 
-    /** Whether a switch away from the upstream was started and not rolled back, as far as is known. */
+    /** Whether a migration away from the upstream has begun to switch and has not rolled back, as far as is known. */
     public boolean isSwitching() {
         return upstreamMarks != null && upstreamMarks.isSwitching();
     }
 
-    /** Whether the upstream had an alarm other than a fence when it was last seen in use. */
+    /** Whether the upstream had an alarm, other than a migration's, when it was last seen in use. */
     public boolean isAlarmed() {
         return isAlarmed;
     }

@@ -161,7 +161,7 @@ public final class UpstreamSuccession implements ClusterRoute {
         return unconfirmed.isEmpty() ? CHECK_MILLIS - MIN_PAUSE_MILLIS : 0;
     }
 
-    /** Aborts the old upstream's calls after the drain period. Unmonitored, a call to a dead host would hang. */
+    /** Aborts calls to the replaced upstream after a grace period, since a call to a dead host would never end. */
     private long drainUpstream() {
         long remainingMillis = DRAIN_MILLIS - TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - takeoverNanos);
         if (remainingMillis > 0) {
@@ -230,7 +230,7 @@ public final class UpstreamSuccession implements ClusterRoute {
         unconfirmed.addAll(undecided);
     }
 
-    /** Logs an error if the cluster in use is fenced and this proxy has no successor to switch to. */
+    /** Logs an error if a migration has blocked the cluster's writes, and this proxy has no successor to use. */
     @Override
     public void observeAlarms(List<AlarmMember> alarms) {
         boolean isFenced = !mayChange() && Takeover.isFenced(alarms);

@@ -17,11 +17,11 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
- * Compares a running member with its flags.
+ * Reports recovery problems of a running member: a lost quorum, leftover flags, wrong peer URLs and lost writes.
  *
- * @param advertised empty if the flag has its default, which says nothing about where the member is
+ * @param advertised the value of {@code --initial-advertise-peer-urls}; empty if the flag has its default
  * @param isAlias whether peer URLs lead to an advertised one, as a DNS name does to its address
- * @param keepsOutrunWal whether a kept copy has a WAL that ended before its backend
+ * @param keepsOutrunWal whether data that was set aside includes a WAL that ended before its backend's applied index
  */
 public record RecoveryCheck(
         RaftMember member,

@@ -10,7 +10,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.function.LongConsumer;
 
-/** Restores a member's data directory from a chain of files in a backup store. */
 public final class BackupRestoration {
     private BackupRestoration() {}
 

@@ -11,15 +11,15 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Finds the newest backed-up revision in the lineage of a member that has no quorum. Caches the result, because the
- * member asks every few seconds. Not thread-safe.
+ * Finds the newest backed-up revision of a cluster that has lost its quorum. Caches the result, because the member asks
+ * every few seconds. Not thread-safe.
  */
 final class LaterBackups {
 
     /** How long a listing of the backup store is cached, since one can take dozens of requests. */
     private static final long RELIST_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    /** How long the advice to the operator waits for a slow backup store before an error is reported. */
+    /** How long the first listing of the backup store may take before the store is reported as unreadable. */
     private static final long LISTING_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     private final Callable<Optional<StoredLineage>> listing;

@@ -20,15 +20,15 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
 /**
- * Creates a member's data directory from a saved state. The source file is checked before anything is written, and the
- * new data is moved into place only when it is complete.
+ * Creates a member's data directory from a snapshot, a backup or a stopped member's data. The new data is moved into
+ * place only when it is complete.
  *
  * @param dir the data directory to create
  * @param cluster the member's identity and its cluster's initial members, as a first start would determine them
  */
 public record Restoration(DataDir dir, BackendOpener backends, Bootstrap.Result cluster, StartEnvironment environment) {
 
-    /** Restore options. See {@link SavedState#open} for the hash check, and {@link SavedState#fill} for the bump. */
+    /** Restore options: whether to skip the snapshot's hash check, and how much to add to the restored revision. */
     public record Options(boolean skipHash, long bumpRevisions) {}
 
     /**

@@ -34,7 +34,7 @@ final class StagedBackend {
     private final BackendOpener backends;
     private final RestorePlan plan;
     private final long bump;
-    /** Identifies the staged state. Changes when the restore setting resolves to another, such as a new backup. */
+    /** Identifies the restored data, so that a staged backend is reused only for the same backup and options. */
     private final String id;
 
     private long progressNanos;
@@ -64,7 +64,6 @@ final class StagedBackend {
         return plan;
     }
 
-    /** Returns the revision at which the restored cluster starts. */
     long revision() {
         return plan.revision() + bump;
     }

@@ -22,9 +22,9 @@ public interface StoppedDirectory {
     enum Purpose {
         /** Refuses a WAL that is missing, is corrupt or has lost entries. */
         RESTORE,
-        /** Takes the backend alone if the WAL is missing, corrupt or obsolete. */
+        /** Reads only the backend, instead of failing, if the WAL is missing, corrupt or obsolete. */
         LENIENT_RESTORE,
-        /** Takes what {@code --force-new-cluster} would serve, unless the WAL ends before the backend. */
+        /** Reads the state that {@code --force-new-cluster} would serve. Fails if the WAL is behind the backend. */
         EXPORT
     }
 

@@ -51,7 +51,7 @@ public final class StoreBackups implements Backups {
     /** How long a listing of the backup store is cached, since one can take dozens of requests. */
     private static final long LISTING_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-    /** A lineage counts as no longer in use once this many backup intervals have passed without a new file. */
+    /** How many change file intervals must pass without a new file before no cluster is assumed to write backups. */
     private static final int IDLE_INTERVALS = 3;
 
     private static final Duration IDLE_MAX = Duration.ofMinutes(2);
@@ -64,7 +64,7 @@ public final class StoreBackups implements Backups {
         /** Fails unless the member's key service unwraps the keyring of a restored state. */
         void checkKeys(EncryptionState state) throws IOException;
 
-        /** Stages a restore while the member runs, using only the memory and disk space that the member can spare. */
+        /** Builds a restored backend while the member runs, using only the memory and disk space it can spare. */
         StagedRestore stageWhileRunning(Path scratch, Staging staging) throws IOException;
     }
 
@@ -78,7 +78,7 @@ public final class StoreBackups implements Backups {
     private final @Nullable BackupStore store;
     private final Duration idle;
 
-    /** Null until the member runs. */
+    /** Checks whether a restore has replaced the member's data. Null until the member runs, or without a store. */
     private @Nullable SupersededCheck check;
 
     private @Nullable LaterBackups later;
@@ -170,7 +170,10 @@ public final class StoreBackups implements Backups {
         return later == null ? StoredBackups.newBuilder().setListed(true).build() : later.get(ownRevision);
     }
 
-    /** Whether a cluster still writes the lineage. A file's timestamp may be wrong, so it only shortens the wait. */
+    /**
+     * Whether a cluster still writes backups, that is, the newest file appeared recently. A file's timestamp may be
+     * wrong, so it is trusted only on the first call, to show that the file is old.
+     */
     private boolean isInUse(BackupFile last) {
         if (!last.equals(newest)) {
             boolean isOld = newest == null

@@ -37,7 +37,7 @@ final class SupersededCheck {
         this.revision = revision;
     }
 
-    /** Implements {@link Backups#superseded}. Costs one request, unless a restore has a higher revision. */
+    /** Returns the reason not to serve if a restore has replaced the member's data, and otherwise null. */
     @Nullable
     Waiting run() throws IOException {
         try {

@@ -82,7 +82,7 @@ public enum Action {
         this.sentence = sentence;
     }
 
-    /** Returns the setting that restores a lineage's newest state. The quotes keep YAML from reading a number. */
+    /** Returns the setting that restores a timeline's newest state. The id is quoted, as it may look like a number. */
     public static String restoreOf(String timeline) {
         return "restore: {id: NEW-ID, timeline: '" + timeline + "'}";
     }

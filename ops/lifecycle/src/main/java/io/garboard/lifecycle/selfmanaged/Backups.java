@@ -11,11 +11,11 @@ import org.jspecify.annotations.Nullable;
 /** The operations that a self-managed member performs on the backup store. Every method blocks. */
 public interface Backups {
 
-    /** How many current lineages the backup store has. */
+    /** How many independent backup histories the store has, not counting those that a restore has replaced. */
     enum Lineages {
         NONE,
         ONE,
-        /** One lineage, which some cluster is still writing. */
+        /** There is one backup history, and some cluster is still adding to it. */
         IN_USE,
         SEVERAL,
         UNKNOWN
@@ -51,7 +51,7 @@ public interface Backups {
     Listing list(ClusterGoal.@Nullable Restore setting);
 
     /**
-     * Returns the newest backed-up revision in the running member's lineage, within seconds. While the store's response
+     * Returns the newest backed-up revision of the running member's cluster, within seconds. While the store's response
      * is pending, the result has neither {@code listed} nor {@code error} set.
      */
     StoredBackups newestInOwnLineage(long ownRevision);

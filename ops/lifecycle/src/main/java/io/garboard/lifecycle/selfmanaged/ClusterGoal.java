@@ -59,7 +59,7 @@ public record ClusterGoal(
      */
     public record Restore(String id, @Nullable Instant to, long revision, String timeline) {
 
-        /** The {@code revision} of a setting whose time or revision key has no value. No backup matches it. */
+        /** The {@code revision} if the setting has a time or revision key with an empty value, which is rejected. */
         public static final long EMPTY_TARGET = -1;
 
         public Decision decision() {
@@ -150,7 +150,6 @@ public record ClusterGoal(
         return new ClusterGoal(all, mayBootstrap, authenticated, restore, continueFrom, listed);
     }
 
-    /** Returns the configured peer URLs by member name. */
     Map<String, List<String>> addresses() {
         Map<String, List<String>> urls = new HashMap<>();
         if (external != null) {
@@ -160,7 +159,7 @@ public record ClusterGoal(
         return urls;
     }
 
-    /** Returns the first listed member. Only that member bootstraps or restores, so that two never do. */
+    /** Returns the configured member whose name sorts first. Only it bootstraps or restores, so that two never do. */
     public ManagedMember firstMember() {
         return members.get(0);
     }
@@ -181,7 +180,7 @@ public record ClusterGoal(
         return !pending(decisions).isEmpty();
     }
 
-    /** Returns the decisions of the one-time settings that have been neither carried out nor rejected. */
+    /** Returns the markers of the restore and continue-from settings that are neither carried out nor rejected. */
     public List<Decision> pending(Collection<String> decisions) {
         List<Decision> pending = new ArrayList<>();
         if (restore != null && restore.isPending(decisions)) {

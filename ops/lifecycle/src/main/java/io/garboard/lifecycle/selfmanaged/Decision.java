@@ -31,7 +31,7 @@ public record Decision(String marker) {
         return new Decision("leaderless-" + marker);
     }
 
-    /** Whether this marker records that a {@code continue-from} forced a new cluster, rather than was dismissed. */
+    /** Whether this marker records that a {@code continue-from} setting was carried out, rather than dismissed. */
     boolean hasForcedCluster() {
         return marker.startsWith(CONTINUE_FROM) && marker.contains(".");
     }

@@ -69,7 +69,7 @@ public final class KnownMembers {
                 .toList();
     }
 
-    /** Copies the member list from a peer that has usable data and lists this member. Used if this one has none. */
+    /** Copies the member list from a peer that has usable data and lists this member, if there is such a peer. */
     public void adopt(ManagedStatus own, Survey peers) throws IOException {
         ManagedMember self = ClusterGoal.member(name, Survey.ownUrls(own));
         List<ManagedStatus> sources = peers.where(
@@ -98,7 +98,7 @@ public final class KnownMembers {
     }
 
     /**
-     * Fills in the recorded members if the goal has no member list, while a one-time setting is being carried out.
+     * Returns the goal with the recorded members, if it has no full list and a restore or continue-from is under way.
      *
      * @param forming whether the member runs on new data, and is waiting for a majority of the listed members
      */

@@ -68,7 +68,7 @@ final class LeaderReconciler {
         return removedCandidates;
     }
 
-    /** Returns the peer URLs to poll, or null if no poll is due. {@code former} members are polled, not added. */
+    /** Returns the peer URLs to poll, or null if no poll is due. {@code former} adds those of removed members. */
     @Nullable
     List<List<String>> targets(ClusterGoal goal, List<List<String>> former, boolean expectsLeavers) {
         NodeStatus node = member.status();

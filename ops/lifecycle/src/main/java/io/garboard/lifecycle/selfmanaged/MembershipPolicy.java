@@ -263,12 +263,12 @@ record MembershipPolicy(
         return replaced ? status : null;
     }
 
-    /** Returns the member's {@link #replacement}, or null if it has none or is itself still connected. */
+    /** Returns the status of a process that waits to join at a disconnected member's peer URLs, or else null. */
     private @Nullable ManagedStatus emptied(ClusterMember member) {
         return connected.contains(member.id()) ? null : replacement(member);
     }
 
-    /** Returns the statuses of the wanted members that are waiting to join and have not been added yet. */
+    /** Returns the statuses of the processes that should be members, and are waiting to be added. */
     private List<ManagedStatus> candidates() {
         List<ManagedStatus> candidates = new ArrayList<>();
         for (List<String> urls : wanted()) {
@@ -302,7 +302,7 @@ record MembershipPolicy(
         return members.stream().filter(member -> !member.learner()).toList();
     }
 
-    /** Returns the learners to promote. A learner that no voter lists was added by hand, and is left alone. */
+    /** Returns the learners that this policy may promote, which excludes those added by hand or by another tool. */
     private List<ClusterMember> learners() {
         List<List<String>> wanted = wanted();
         return members.stream()

@@ -158,7 +158,7 @@ public final class Reconciler {
         return settings.problem();
     }
 
-    /** Returns the problems about settings that a recovery has left in the configuration. Thread-safe. */
+    /** Returns a problem for each setting that is left over from a recovery, or is out of date. Thread-safe. */
     public List<Problem> spentSettings() {
         return spent.problems();
     }
@@ -168,7 +168,7 @@ public final class Reconciler {
         return log.current();
     }
 
-    /** Makes a leader poll its peers often while set, since a member that leaves at shutdown has little time. */
+    /** Sets whether members may leave at shutdown. They have little time, so the leader then polls more often. */
     public void expectLeavers(boolean expected) {
         expectsLeavers = expected;
     }
@@ -200,7 +200,7 @@ public final class Reconciler {
 
     private void recordMembers(ClusterGoal configured) {
         boolean needed = configured.external() != null || configured.hasPendingRestore(settings.decisions());
-        // Keeps the old list while forming, since a restored cluster waits for the members of the replaced cluster.
+        // Keeps the old list until a restored cluster has a majority, since it waits for the old cluster's members.
         if (!needed || (forming && !known.isEmpty())) {
             return;
         }
@@ -213,8 +213,8 @@ public final class Reconciler {
     }
 
     /**
-     * Returns the members with this member's configured name, and with ids as names if none has started. Publishing a
-     * name takes a quorum, which a restored or renamed member may never have had.
+     * Returns the members, with this member under its configured name. If none has published a name, the others are
+     * named by their ids. Publishing takes a quorum, which a restored or renamed member may never have had.
      */
     private List<ClusterMember> namedMembers() {
         long self = member.status().memberId();
@@ -233,8 +233,8 @@ public final class Reconciler {
     }
 
     /**
-     * Whether the {@code continue-from} that forced this cluster is still configured. If so, the members that it
-     * removed are still polled, since they may turn out to have a quorum.
+     * Whether the {@code continue-from} setting that created this cluster is still configured, and no other is pending.
+     * If so, the members that it removed are still polled, since they may turn out to have a quorum.
      */
     private boolean wasForced(ClusterGoal configured) {
         ClusterGoal.ContinueFrom setting = configured.continueFrom();
@@ -326,7 +326,10 @@ public final class Reconciler {
         return rivalDetector.hasContinuedWithout(peer, settings.decisions());
     }
 
-    /** Whether the members that a forced new cluster left behind still have a quorum of their own. */
+    /**
+     * Whether the members that {@code continue-from} removed still have a leader. If that leader has dismissed the same
+     * setting, marks this member's data as diverged and restarts it.
+     */
     private boolean isOverruled(Survey peers) throws IOException {
         ManagedStatus rival = rivalDetector.findRival(peers);
         ClusterGoal.ContinueFrom setting = goal.continueFrom();

@@ -35,7 +35,7 @@ public final class RestorePreparation {
     private ClusterGoal.@Nullable Restore setting;
     private boolean isStagingMember;
     private @Nullable StagedRestore staged;
-    /** The staged restore that the first member last announced. Cached, since a restart ends the announcement. */
+    /** The restore that the staging member last reported as built. Cached, since that report ends at its restart. */
     private StagedRestore offered = StagedRestore.getDefaultInstance();
 
     private @Nullable Waiting failure;
@@ -54,7 +54,7 @@ public final class RestorePreparation {
         return announced;
     }
 
-    /** Compares the values as well as the id, because a corrected setting reaches the members at different times. */
+    /** Whether the peer has prepared this restore. Compares the values too, as a corrected setting may keep its id. */
     public static boolean isPreparedFor(ClusterGoal.Restore restore, ManagedStatus peer) {
         return peer.getRestoreId().equals(restore.id())
                 && (peer.getRestoreValues().isEmpty()

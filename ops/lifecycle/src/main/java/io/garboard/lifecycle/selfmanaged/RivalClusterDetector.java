@@ -18,7 +18,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Detects that a restore has replaced a running member's data, or that a forced new cluster has split its cluster in
+ * Detects that a restore has replaced a running member's data, or that {@code continue-from} has split its cluster in
  * two. Confined to one thread, except where noted.
  */
 final class RivalClusterDetector {
@@ -40,7 +40,7 @@ final class RivalClusterDetector {
     private volatile boolean confirmed;
     private long checkedNanos;
 
-    /** The leader of the members that were left behind when this cluster was forced; null if none is known. */
+    /** The leader of the members that this cluster removed without a quorum; null if none is known. */
     private @Nullable ManagedStatus rival;
 
     /** @param isNew whether the member has not served its data yet, so that no restore can have replaced the data */
@@ -54,7 +54,7 @@ final class RivalClusterDetector {
         this.asked = isNew;
     }
 
-    /** Whether the backup store was asked, and gave no sign that a restore has replaced the data. Thread-safe. */
+    /** Whether the data is new, or a check of the backups has not suggested that it was replaced. Thread-safe. */
     boolean isCurrent() {
         return asked && superseded == null;
     }
@@ -110,7 +110,7 @@ final class RivalClusterDetector {
         return new Waiting(Reason.SUPERSEDED, cause).then(Action.FIX_STORE);
     }
 
-    /** Returns the leader of the members left behind when this cluster was forced, or null if none is found. */
+    /** Returns a peer that still leads although this cluster removed it without a quorum, or null if none does. */
     @Nullable
     ManagedStatus findRival(Survey peers) {
         rival = peers.where(peer -> leadsWithSameClusterId(peer) && member.isForcedOut(peer.getMemberId())).stream()
@@ -119,7 +119,7 @@ final class RivalClusterDetector {
         return rival;
     }
 
-    /** Whether the peer leads a cluster that was forced to continue without this member. */
+    /** Whether the peer leads a cluster that {@code continue-from} created from this one, without this member. */
     boolean hasContinuedWithout(ManagedStatus peer, List<String> ownDecisions) {
         return leadsWithSameClusterId(peer)
                 && !Survey.lists(peer, member.status().memberId())
@@ -128,7 +128,7 @@ final class RivalClusterDetector {
                         .anyMatch(each -> new Decision(each).hasForcedCluster() && !ownDecisions.contains(each));
     }
 
-    /** Whether the peer's cluster has the peer URLs of so many of this member's voters that no quorum remains. */
+    /** Whether at least half of this cluster's voters, identified by peer URLs, are now in the peer's cluster. */
     boolean hasReplacedQuorum(ManagedStatus peer) {
         List<ClusterMember> voters =
                 member.members().stream().filter(each -> !each.learner()).toList();

@@ -17,14 +17,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks the restore and continue-from settings while a member runs. A member stops for a restore only once all are
- * prepared for it, so an impossible restore causes no outage. Confined to one thread, except where noted.
+ * Checks the restore and continue-from settings while a member runs. Members begin to stop for a restore only once all
+ * are prepared for it, so an impossible restore causes no outage. Confined to one thread, except where noted.
  */
 public final class SettingsWatch {
 
     private static final Logger LOG = LoggerFactory.getLogger(SettingsWatch.class);
     private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(5);
-    /** How often a used restore setting is rechecked. It can stay for months, and listing the store is costly. */
+    /** How often a restore setting that was already carried out is rechecked. Listing the store is costly. */
     private static final long SPENT_RETRY_NANOS = TimeUnit.HOURS.toNanos(24);
 
     private final DataDir dir;
@@ -82,7 +82,7 @@ public final class SettingsWatch {
         return problem;
     }
 
-    /** Returns whether a restore is pending, so that the peers must be polled. Blocks while it reads backups. */
+    /** Validates and prepares a pending restore, which blocks. Returns whether the peers must be polled for it. */
     boolean check(ClusterGoal goal) throws IOException {
         ClusterGoal.Restore restore = goal.restore();
         if (switching) {
@@ -195,7 +195,7 @@ public final class SettingsWatch {
             report(obstacle);
             return false;
         }
-        // The first listed member stops before the others, since until then it can lose its staged backend.
+        // The member that staged the restore stops first, since until then it can still discard its staged backend.
         ManagedStatus firstStatus = peers.of(goal.firstMember());
         return (firstStatus == null || firstStatus.getState() != ManagedStatus.State.RUNNING) && beginSwitch();
     }
@@ -253,8 +253,8 @@ public final class SettingsWatch {
     }
 
     /**
-     * Whether a member that the list omits would keep serving after the restore. A leaving member stops if it is
-     * prepared and its list has the same first member. With external membership, no member leaves by itself.
+     * Whether a member that {@code initial-cluster} omits would keep serving after the restore. It stops only if it has
+     * prepared the restore, agrees on which member stages it, and membership is not managed by another tool.
      */
     private static boolean wouldKeepServing(
             ClusterGoal.Restore restore, ClusterGoal goal, @Nullable ManagedStatus peer, boolean runs) {
@@ -273,7 +273,7 @@ public final class SettingsWatch {
     }
 
     /**
-     * Whether the first listed member and so many others have stopped for the restore that no quorum is left. This
+     * Whether the member that staged the restore and so many others have stopped for it that no quorum is left. This
      * member's own checks can then no longer prevent an outage.
      */
     private static boolean hasQuorumStopped(ClusterGoal.Restore restore, ClusterGoal goal, Survey peers) {

@@ -143,7 +143,10 @@ public final class BackendConversion {
         }
     }
 
-    /** Advances the cursor, skipping the checksum marker row. A new backend writes its own, and format 1 has none. */
+    /**
+     * Advances the cursor, skipping the row that marks a backend as checksummed. A new backend writes that row itself,
+     * and data in storage format 1 lacks it.
+     */
     private static boolean next(Table table, RowCursor rows) throws StorageException {
         return rows.next() && (!table.equals(Tables.META) || !ChecksummedStorage.isMark(rows.key()) || rows.next());
     }

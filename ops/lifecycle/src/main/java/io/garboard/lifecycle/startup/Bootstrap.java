@@ -67,11 +67,11 @@ public final class Bootstrap {
     }
 
     /**
-     * Determines the member's identity and cluster settings. Runs before each start.
+     * Determines the identity and cluster settings of a member that is not self-managed. Runs before each start.
      *
      * @param known the identity in the WAL; null if there is no WAL
      * @param baseSettings the cluster settings, without initial or remote members
-     * @throws Exclusion.ExcludedException if an earlier run has barred the member from its cluster
+     * @throws Exclusion.ExcludedException if there is no WAL, and an earlier run has barred the member from its cluster
      */
     public static Result run(
             @Nullable WalIdentity known,
@@ -89,7 +89,8 @@ public final class Bootstrap {
     }
 
     /**
-     * Determines the identity and cluster settings for a plan, and records whether the data begins a new lineage.
+     * Determines the identity and cluster settings for a plan. After a forced new cluster or a join, also records
+     * whether the data begins a new backup lineage.
      *
      * @param flags null for a self-managed member, whose plan has the identity
      */

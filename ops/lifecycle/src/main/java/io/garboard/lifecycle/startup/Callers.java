@@ -30,15 +30,15 @@ final class Callers {
         }
     }
 
-    /** Returns the peer URLs of the persisted callers, and of the peers that have called since {@code nanos}. */
+    /** Returns the URLs of the peers saved by {@link #record}, and of those in contact since {@code nanos}. */
     Stream<List<String>> since(long nanos) {
         recent.values().removeIf(called -> called - nanos <= 0);
         return Stream.concat(recent.keySet().stream(), recorded.stream().filter(urls -> !urls.isEmpty()));
     }
 
     /**
-     * Persists the recent callers. The leader stops calling once it has removed this member's old id, and after a
-     * restart the member must still know where to ask to be added.
+     * Persists the URLs of the peers that have recently contacted this member. The leader stops contacting it after
+     * removing its old id, yet after a restart the member must still know where to ask to be added.
      */
     void record() throws IOException {
         for (List<String> urls : recent.keySet()) {

@@ -231,7 +231,7 @@ record ClusterPolicy(
         }
         if (informed.isEmpty()) {
             Backups.Listing listing = outside.backups().get();
-            // A restore that may fail must not cost the quorum, so the member starts and checks it while running.
+            // A member that can serve starts, and checks the restore while running, so a bad one causes no outage.
             boolean mayServe = own.getState() == State.STOPPED
                     && mayRun
                     && goal.pending(own.getDecisionsList()).equals(List.of(setting.decision()))
@@ -289,7 +289,7 @@ record ClusterPolicy(
                         .then(Action.START_RESTORED));
     }
 
-    /** Decides how to prepare a restore. A member with peers starts first, since they may need its vote. */
+    /** Decides how to prepare a restore. A member that can serve does so meanwhile if peers may need its vote. */
     private Step prepare(boolean mayServe) {
         Waiting obstacle = outside.obstacle();
         if (mayServe
@@ -337,7 +337,7 @@ record ClusterPolicy(
             if (peer.getLeader() && !setting.decision().isRecordedBy(peer)) {
                 return new NoteDecision(setting.decision());
             } else if (peer.getLeader()) {
-                // If a majority still runs the old cluster, it may have had a leader until this restart: rejoin it.
+                // Rejoins the old cluster if that gives it a majority, since it may have had a leader until now.
                 long running = cluster.stream()
                         .filter(other -> Survey.lists(other, own.getMemberId()))
                         .count();

@@ -85,7 +85,7 @@ final class CorruptRows {
         return clientKey(row.value(), revision) + " at revision " + revision;
     }
 
-    /** Prints the key only if the row still parses: a corrupt key length could expose part of a secret value. */
+    /** Returns the quoted key only if the row still parses: a corrupt key length could expose a secret value. */
     private static String clientKey(ByteString value, long revision) {
         try {
             KeyValue kv = KeyValue.parseFrom(value.substring(0, value.size() - ChecksummedStorage.CHECKSUM_BYTES));

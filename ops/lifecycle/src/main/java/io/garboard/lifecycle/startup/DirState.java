@@ -23,16 +23,16 @@ import org.jspecify.annotations.Nullable;
  * The contents of a data directory, as far as file names and headers show. Corrupt rows and records are detected only
  * when a member opens them: see {@link Finding}.
  *
- * @param interrupted the swap operation that a crash has interrupted; null if there is none
+ * @param interrupted the {@link Swap} operation that a crash has interrupted; null if there is none
  * @param incomplete whether a self-managed member is replacing its data
- * @param backend the name of the backend that wrote the data, or else the newest kept copy; empty if not recorded
+ * @param backend the backend name recorded with the data or, without data, with the newest kept copy; may be empty
  * @param replaceable whether another voter has the data too
  * @param rebuilding whether the backend replaces a quarantined one, and may lack data
  * @param identity null without a WAL, or if nothing in it is readable
  * @param walFromStart whether the WAL still begins with the first entry, and no snapshot is ahead of it
  * @param unused whether the member had no keys when another cluster turned out to have its peer URL
  * @param obsolete whether the member was removed, or its cluster replaced
- * @param forcedBy empty unless the last start had {@code --force-new-cluster}
+ * @param forcedBy hashes that identify the member, if its last start had {@code --force-new-cluster}; else empty
  * @param decisions the recorded outcomes of the restore and continue-from settings
  */
 public record DirState(

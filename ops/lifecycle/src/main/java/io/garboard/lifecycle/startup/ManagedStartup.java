@@ -44,7 +44,7 @@ public final class ManagedStartup implements Waiter<Startup.Plan> {
 
     private static final Logger LOG = LoggerFactory.getLogger(ManagedStartup.class);
 
-    /** After this long without an incoming call, no peer is assumed to run. Running peers redial every second. */
+    /** How long no peer must have connected before none is assumed to run. Running peers redial every second. */
     public static final long QUIET_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(30);
@@ -68,7 +68,7 @@ public final class ManagedStartup implements Waiter<Startup.Plan> {
     private final Set<String> decisions = new TreeSet<>();
 
     private ClusterGoal configured;
-    /** The configured goal, with the recorded member list filled in if a pending one-time setting needs it. */
+    /** The configured goal, plus the saved member list if a pending restore or continue-from setting needs it. */
     private ClusterGoal goal;
 
     private StoredBackups stored = StoredBackups.getDefaultInstance();
@@ -123,7 +123,7 @@ public final class ManagedStartup implements Waiter<Startup.Plan> {
         ClusterGoal.External external = configured.external();
         // The recorded members are polled too, because the configured list may omit some that still run.
         boolean asksKnown = external != null || configured.hasPendingRestore(status.getDecisionsList());
-        // Polls callers too: in a rolling restart, this member's list may name no member of the cluster that adds it.
+        // Also polls peers that contacted this member: in a rolling restart, its list may name no current member.
         return Stream.of(
                         configured.except(status.getName()).stream().<List<String>>map(ManagedMember::getPeerUrlsList),
                         asksKnown ? known.others().stream() : Stream.<List<String>>empty(),
@@ -277,10 +277,10 @@ public final class ManagedStartup implements Waiter<Startup.Plan> {
 
     private void recordCallers(StartPolicy policy, Step.Wait wait, Survey survey) throws IOException {
         if (wait.joinable()) {
-            // Treats responding peers as callers, since the leader may remove the old id before it gets to call.
+            // Remembers responding peers too, since the leader may remove this member's old id before contacting it.
             survey.responses().keySet().forEach(urls -> callers.called(urls, nanoClock.getAsLong()));
         }
-        // A removed member ignores its callers unless it is rejoining, since a lagging follower may still call it.
+        // A lagging follower may still contact a removed member, which therefore saves contacts only when rejoining.
         if (wait.joinable() || !policy.state().obsolete()) {
             callers.record();
         }
@@ -368,7 +368,7 @@ public final class ManagedStartup implements Waiter<Startup.Plan> {
         return null;
     }
 
-    /** Sets the old data aside. All pending one-time settings count as done, so that none acts on the new data. */
+    /** Sets the old data aside, and marks pending restore and continue-from settings as done, so none acts later. */
     private void setAside(StartPolicy policy) throws IOException {
         decisions.addAll(policy.state().decisions());
         goal.pending(decisions).forEach(pending -> decisions.add(pending.marker()));

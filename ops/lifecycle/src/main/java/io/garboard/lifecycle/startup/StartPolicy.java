@@ -22,10 +22,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides the next step of a member's start. A pure function of its components. Interrupted operations, imports and
- * conversions come first. Usable data then starts, after a repair if needed, and unusable data is refused. A
- * self-managed member with no usable data, or with a pending one-time setting, follows {@link ClusterPolicy}.
+ * conversions come first. The member then starts on usable data, after a repair if needed, and refuses unusable data.
+ * If it is self-managed, and has no usable data or a pending restore or continue-from setting, it follows
+ * {@link ClusterPolicy} instead.
  *
- * @param finding null unless this process has tried to use the data, and failed
+ * @param finding the fault that this process has found while trying to use the data; null if none
  */
 public record StartPolicy(DirState state, @Nullable Finding finding, StartFlags flags) {
 
@@ -65,8 +66,8 @@ public record StartPolicy(DirState state, @Nullable Finding finding, StartFlags 
     }
 
     /**
-     * Returns hashes of the WAL path and of any non-default member name. A moved or renamed member keeps one of them,
-     * whereas a copy of its directory matches neither.
+     * Returns hashes of the WAL path and of any non-default member name. One still matches after the member is moved or
+     * renamed, but neither matches if a copy of its directory runs elsewhere under another name.
      */
     List<String> ownIds() {
         return Stream.of(state.dir().wal().toAbsolutePath().normalize().toString(), flags.name())

@@ -67,7 +67,7 @@ public final class Startup {
         this.host = host;
     }
 
-    /** Locks the directory, and imports or converts its data. Returns the backend that the member is expected to use. */
+    /** Locks the directory, and imports or converts its data if needed. Returns the expected backend's name. */
     public String prepare() throws IOException {
         for (boolean locked = false; ; ) {
             StartPolicy policy = policy();
@@ -129,7 +129,7 @@ public final class Startup {
         return MemberStorage.open(dir, host.backends(plan.backend()), flags.dropDamagedRows());
     }
 
-    /** Returns whether the member's data caused a failed start, in which case the caller asks for another plan. */
+    /** Whether to try another plan after a failed start: true if the data is at fault and is not being replaced. */
     public boolean recovers(Throwable failure) throws IOException {
         DirState state = DirState.inspect(dir);
         Finding found = Finding.of(failure, state, forced);

@@ -30,7 +30,7 @@ public sealed interface Step {
     /** A step that starts the member on its existing data. */
     sealed interface Run extends Step {}
 
-    /** Starts the member normally. Without data, one that is not self-managed bootstraps or joins by its flags. */
+    /** Starts the member normally. An empty member that is not self-managed bootstraps or joins, as its flags say. */
     record Start() implements Run {}
 
     /** Starts the member on its data as the only member of its cluster. */

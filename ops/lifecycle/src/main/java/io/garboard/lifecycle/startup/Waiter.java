@@ -39,7 +39,7 @@ public interface Waiter<T> {
      */
     default void contacted(List<String> peerUrls) {}
 
-    /** Returns this member's peer URLs if it asks to be added under external membership, or else an empty list. */
+    /** Returns this member's peer URLs if it asks to join a cluster that another tool manages; otherwise empty. */
     default List<String> joinRequest() {
         return List.of();
     }

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Blocking requests to the cluster, retried across leader changes. Confined to one thread. */
 public final class LiveCluster {
-    /** Pages are small, because a value can be 1.5 MiB and the command's heap may be only 56 MiB. */
+    /** Keys per range request. Few, because a value can be 1.5 MiB and the command's heap may be only 56 MiB. */
     private static final int PAGE_KEYS = 16;
 
     private static final int ATTEMPTS = 20;
@@ -43,7 +43,7 @@ public final class LiveCluster {
         void call(RequestContext context, Q request, ResponseCallback<T> callback);
     }
 
-    /** Connects at the first request, so that a snapshot's history can be listed while the cluster is down. */
+    /** Supplies the client. Not called until a request is made, so reading a snapshot needs no running cluster. */
     public interface Connection {
         Member member() throws IOException, InterruptedException;
     }

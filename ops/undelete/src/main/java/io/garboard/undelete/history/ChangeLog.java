@@ -28,7 +28,7 @@ public final class ChangeLog implements Segment.Listener {
     private final Printer printer;
     private final Map<ByteString, Previous> keys = new HashMap<>();
 
-    /** The keys that existed before a gap in the history, and have not been seen after it yet. */
+    /** The keys that existed before a gap in the history, and have not been seen since the gap. */
     private final Set<ByteString> unconfirmed = new TreeSet<>(KeyRange.ORDER);
 
     private long start;
@@ -38,7 +38,7 @@ public final class ChangeLog implements Segment.Listener {
     public interface Printer {
         void change(Change change);
 
-        /** Reports that the revisions between these two are unavailable. {@code after} is 0 at the beginning. */
+        /** Reports that the revisions between the two given ones are unavailable. {@code after} is 0 at the start. */
         void gap(long after, long next);
     }
 
@@ -191,7 +191,7 @@ public final class ChangeLog implements Segment.Listener {
                 .orElse(KubernetesObject.NONE);
     }
 
-    /** Estimates when the row was written: at the last Lease renewal, or without a recent one at its backup time. */
+    /** Estimates a row's write time from the last Kubernetes Lease renewal or, if that is stale, the backup time. */
     private @Nullable Instant estimate(Row row) {
         Instant saved = row.savedAt();
         if (row.revision() <= start) {

@@ -18,7 +18,7 @@ final class Deletions {
 
     static final int MAX = 1000;
 
-    /** Resources that controllers delete routinely. Their deletions are ignored unless they were selected. */
+    /** Resources that controllers delete routinely. Their deletions count only if selected by name or key range. */
     private static final Set<String> CHURN = Set.of(
             "events",
             "pods",
@@ -55,7 +55,10 @@ final class Deletions {
         return others.size() == MAX;
     }
 
-    /** Returns all deletions of the named key, and any others not over {@link #BURST} older than {@code time}. */
+    /**
+     * Returns the recorded deletions of the key that the user named, and those of other keys unless they happened more
+     * than {@link #BURST} before {@code time}.
+     */
     List<Deletion> near(@Nullable Instant time) {
         List<Deletion> near = new ArrayList<>(ofAnchor);
         for (Deletion other : others) {

@@ -49,7 +49,7 @@ final class Rewind implements Segment.Listener {
     private long end = Long.MAX_VALUE;
     private boolean done;
 
-    /** Reads no further than the revision {@code lastNeeded}. */
+    /** @param lastNeeded the revision after which the scan may stop */
     Rewind(Selection selection, Point point, long lastNeeded, Spool spool) {
         this.selection = selection;
         this.point = point;
@@ -185,7 +185,7 @@ final class Rewind implements Segment.Listener {
         return anchorsAtStart;
     }
 
-    /** Returns the create revisions of the {@link Selection#isAnchor} keys that now exist and are not terminating. */
+    /** Returns the create revision of each existing, non-terminating key whose deletion is being searched for. */
     Map<ByteString, Long> anchors() {
         return current.entrySet().stream()
                 .filter(entry -> selection.isAnchor(entry.getKey()) && isIntact(entry.getValue()))

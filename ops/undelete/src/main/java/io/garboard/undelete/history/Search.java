@@ -66,7 +66,7 @@ public final class Search {
         if (segments.isEmpty()) {
             return null;
         }
-        // The last segment in the list is the oldest, and the one that starts before the requested point.
+        // The last segment in the list is the oldest. If any starts before the requested point, it does.
         Segment segment = segments.get(segments.size() - 1);
         return scan(segment).stateAtPoint(segment);
     }
@@ -100,7 +100,7 @@ public final class Search {
         return newest;
     }
 
-    /** Returns the named key's create revision, if known to exist. Any deletion must precede that revision. */
+    /** Returns the named key's create revision, which any deletion must precede; {@code MAX_VALUE} if unknown. */
     private long anchorCreated() {
         return anchorsReached == null || selection.anchor() == null
                 ? Long.MAX_VALUE

@@ -7,7 +7,7 @@ import java.time.Instant;
 /** A part of a cluster's history without gaps: the state at one revision, and every change from there to another. */
 public interface Segment {
 
-    /** Receives a scan: {@link #start}, then rows and times, then {@link #end} unless it is done earlier. */
+    /** Receives a scan: {@link #start}, then rows and times, then {@link #end} unless {@link #isDone} stops it. */
     interface Listener {
         /** Begins a scan. Rows up to {@code revision} are the initial state: they come first, in order per key. */
         void start(long revision) throws IOException;

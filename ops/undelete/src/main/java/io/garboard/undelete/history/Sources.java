@@ -9,7 +9,7 @@ import java.util.List;
 /**
  * The sources of past versions: the live cluster, and backups or a snapshot.
  *
- * @param withMember whether to read the live cluster's history; false if the saved data may be of another lineage
+ * @param withMember whether to read the live cluster's history too; false if it may not continue the saved data
  */
 public record Sources(LiveCluster cluster, boolean withMember, Saved saved) {
 

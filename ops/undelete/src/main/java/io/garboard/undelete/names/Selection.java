@@ -82,7 +82,7 @@ public record Selection(
         return key -> key.equals(anchor) || part.apply(registry.parse(key)).equals(container.name());
     }
 
-    /** Returns the smallest ranges that hold the selected keys at a revision. Costs one request per resource. */
+    /** Returns ranges that cover the selected keys at a revision. May cost one request per resource type. */
     public List<KeyRange> rangesAt(LiveCluster cluster, long revision) throws IOException {
         if (!withContents) {
             return List.of(range);

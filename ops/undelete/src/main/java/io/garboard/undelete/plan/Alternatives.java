@@ -22,7 +22,7 @@ import java.util.Set;
  * Suggests further undelete commands for objects that a plan omits, but that the user may have meant.
  *
  * @param byName whether Kubernetes objects were selected, rather than raw keys
- * @param existing the keys of other deletions that exist again in the live cluster
+ * @param existing the keys among {@link PastState#otherDeletions} that exist again in the live cluster
  */
 public record Alternatives(Selection selection, PastState past, boolean byName, Set<ByteString> existing) {
 

@@ -10,7 +10,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 
-/** A key that may be restored, and the results of its checks. See {@link Step.Write} for the two lists. */
+/** A key that may be restored. Its checks fill in the notes, and the keys of its namespace, CRD and owners. */
 record Candidate(
         ByteString key,
         KubernetesKey name,

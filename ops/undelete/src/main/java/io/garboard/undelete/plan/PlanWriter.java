@@ -19,7 +19,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.IntConsumer;
 
-/** Carries out a plan. Each key is guarded by its revision in the plan, so no concurrent write is overwritten. */
+/** Carries out a plan. A key is written only if unchanged since planning, so no concurrent write is overwritten. */
 public final class PlanWriter {
     private final LiveCluster cluster;
     private final Registry registry;
@@ -32,7 +32,7 @@ public final class PlanWriter {
     /** The keys whose planned write was skipped or failed its guard. */
     private final Set<ByteString> notRestored = new HashSet<>();
 
-    /** @param pause waits between waves of writes, so that Kubernetes' garbage collector sees each wave */
+    /** @param pause waits between groups of writes, so that Kubernetes' garbage collector sees the owners first */
     public PlanWriter(LiveCluster cluster, Registry registry, Spool spool, long pastRevision, Runnable pause) {
         this.cluster = cluster;
         this.registry = registry;

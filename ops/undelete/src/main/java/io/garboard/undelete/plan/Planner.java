@@ -44,7 +44,6 @@ public final class Planner implements Preconditions.Plan {
     private final Set<ByteString> deciding = new HashSet<>();
     private final Map<String, ByteString> keysByUid = new HashMap<>();
 
-    /** The flags {@code --overwrite} and {@code --apiserver-key}. */
     public record Options(boolean overwrite, Set<String> apiServerKeys) {}
 
     public Planner(LiveCluster cluster, Selection selection, PastState past, Spool spool, Options options) {

@@ -169,7 +169,7 @@ final class Preconditions {
                 : null;
     }
 
-    /** Only warns if a PVC's volume is gone. Without the PVC, a StatefulSet would start on an empty volume. */
+    /** Warns if a PVC has lost its volume. Never blocks it, or a StatefulSet would start on an empty volume. */
     private @Nullable Step checkClaim(Candidate candidate) throws IOException {
         String name = candidate.object().text("spec", "volumeName");
         if (!candidate.is("persistentvolumeclaims") || name.isEmpty()) {
@@ -193,7 +193,7 @@ final class Preconditions {
         return null;
     }
 
-    /** Blocks a PersistentVolume without its claim, since it would be released and its storage reclaimed. */
+    /** Blocks a PersistentVolume without its claim, as its storage would be reclaimed, unless it is set to Retain. */
     private @Nullable Step checkVolume(Candidate candidate) throws IOException {
         KubernetesObject claim = candidate.object().object("spec", "claimRef");
         if (!candidate.is("persistentvolumes") || claim.text("uid").isEmpty() || isRetained(candidate.object())) {

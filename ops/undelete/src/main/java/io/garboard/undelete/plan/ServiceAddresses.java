@@ -23,7 +23,7 @@ final class ServiceAddresses {
         this.cluster = cluster;
     }
 
-    /** Describes the conflict if another Service has taken a cluster IP or node port of this one. */
+    /** Describes the conflict if another Service has taken a cluster IP or node port of the given Service. */
     Optional<String> conflict(ByteString key, KubernetesObject service) throws IOException {
         Map<String, ByteString> taken = holders();
         for (String address : addresses(service)) {

@@ -91,7 +91,10 @@ final class WriteOrder {
         return Resource.isWorkload(resource) || !step.requireWrite().decoded() ? 4 : 3;
     }
 
-    /** Returns the revision to sort by. An encrypted object uses its last change, which its unknown owners predate. */
+    /**
+     * Returns the revision by which writes are sorted, normally the create revision. If the object cannot be decoded,
+     * its owners are unknown. It then sorts by its mod revision, because its owners were created before that.
+     */
     private static long sortRevision(Step step) {
         Step.Write write = step.requireWrite();
         return write.decoded()
@@ -99,7 +102,7 @@ final class WriteOrder {
                 : write.version().revision();
     }
 
-    /** Whether the step can be written in this wave. {@code owned} holds the wave's objects that have owners. */
+    /** Whether the step can be written in this round. {@code owned} holds the round's objects that have owners. */
     private boolean isReady(Step step, Set<ByteString> owned) {
         Step.Write write = step.requireWrite();
         return pending.containsKey(step.key())

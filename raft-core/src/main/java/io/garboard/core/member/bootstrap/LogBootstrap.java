@@ -90,14 +90,14 @@ public final class LogBootstrap {
         NodeLog.raiseTerm(environment, directory, identity, WalOptions.DEFAULT.withSmallSegments(), term);
     }
 
-    /** Records a restored backend's origin, and the applied position at which the WAL of {@link #create} starts. */
+    /** Writes a restored backend's identifying digest, and the applied position that {@link #create} expects. */
     public static void initializeRestored(StateMachineStorage backend) throws StorageException {
         initializeRestored(backend, 0);
     }
 
     /**
-     * Records a restored backend's origin and applied position. The salt distinguishes origins that have the same rows
-     * but different initial log entries.
+     * Writes a restored backend's identifying digest and its applied position. The salt distinguishes restores that
+     * have the same rows but different initial log entries.
      */
     public static void initializeRestored(StateMachineStorage backend, long salt) throws StorageException {
         WriteBatch batch = new WriteBatch();

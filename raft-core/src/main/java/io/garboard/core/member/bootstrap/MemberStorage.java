@@ -56,8 +56,9 @@ public final class MemberStorage {
     }
 
     /**
-     * Records on disk whether another voter exists to rebuild from. A rebuild also passes through a count of one, so
-     * that count is recorded only after a decrease.
+     * Records on disk whether another voter exists from which a corrupt backend could be rebuilt. A count of one is
+     * recorded only if the count was higher before, because replaying the log from its start also begins with one
+     * voter.
      */
     public void voters(int count) {
         if (installer != null && (count > 1 || count < voters)) {
@@ -81,9 +82,9 @@ public final class MemberStorage {
     }
 
     /**
-     * Records a backend failure for the next start. Proven corruption is final, since a later scan may miss it. A mere
-     * I/O error only makes that start verify every row: such an error can hit all members at once, and they must not
-     * all discard their backends. Thread-safe.
+     * If the failure is a CORRUPT storage error, writes a marker for the next start. Proven corruption marks the
+     * backend as corrupt, since a later scan may miss it. A mere I/O error only makes that start verify every row: such
+     * an error can hit all members at once, and they must not all discard their backends. Thread-safe.
      */
     public void recordFailure(Throwable failure) {
         for (Throwable cause = failure; installer != null && cause != null; cause = cause.getCause()) {
@@ -99,8 +100,8 @@ public final class MemberStorage {
     }
 
     /**
-     * Makes the copies of unfinished repairs permanent after {@code --force-new-cluster}, since no peer is left to
-     * supply their data.
+     * Prevents the automatic deletion of the data that unfinished repairs have set aside. Call after
+     * {@code --force-new-cluster}, which leaves no peer to supply that data.
      */
     public void keepRepairCopies() throws IOException {
         if (installer != null) {

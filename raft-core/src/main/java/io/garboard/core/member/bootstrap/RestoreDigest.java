@@ -16,7 +16,7 @@ import java.util.zip.CRC32C;
  */
 final class RestoreDigest {
 
-    /** The client-visible tables. Omits {@code meta}, whose backup lineage varies with the time of each restore. */
+    /** The tables in the digest. Omits {@code meta}, which has a row that depends on the time of the restore. */
     private static final List<Table> TABLES =
             List.of(Tables.KEY, Tables.LEASE, Tables.AUTH, Tables.AUTH_USERS, Tables.AUTH_ROLES);
 

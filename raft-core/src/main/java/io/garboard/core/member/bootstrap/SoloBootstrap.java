@@ -37,15 +37,15 @@ public final class SoloBootstrap {
         }
     }
 
-    /** Returns whether this member bootstrapped alone and is still empty, so any trusted peer's claim stops it. */
+    /** Returns whether this member may have lost its disk: its bootstrap is unconfirmed and no key was written. */
     public boolean isInDoubt() {
         return bootstrappedAlone && isEmpty.getAsBoolean();
     }
 
     /**
-     * Returns whether a trusted member of another cluster, by dialing this member's peer URL, shows that this member
-     * must stop. Once this member has data, {@code missed} is also required, so that neither misconfigured new members
-     * nor a leftover node of a former cluster can stop it.
+     * Returns whether this member must stop because it bootstrapped alone, but a trusted member of another cluster has
+     * dialed its peer URL. Once this member has data, {@code missed} is also required, so that neither misconfigured
+     * new members nor a leftover node of a former cluster can stop it.
      *
      * @param authority the host and port that the caller dialed
      * @param missed whether the caller's cluster has a leader, and has seen the dialed member run

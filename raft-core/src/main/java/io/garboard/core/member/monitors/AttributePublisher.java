@@ -45,7 +45,7 @@ public final class AttributePublisher {
         this.scheduler = scheduler;
     }
 
-    /** Proposes the attributes unless they are applied. During WAL replay this may repeat them, which is harmless. */
+    /** Proposes the name and client URLs if a leader is known and the applied member list lacks them. */
     public void publish() {
         boolean leaderKnown = proposals.node().leadership().leaderId() != 0;
         if (!leaderKnown || isPublished() || !inFlight.compareAndSet(false, true)) {

@@ -70,7 +70,6 @@ public final class CorruptionMonitor {
         PeerPoll.ask(network, others(), request, timeoutMillis, done);
     }
 
-    /** Hashes this member's current data. On an error the check is skipped. */
     private void hash(String checkName, Consumer<KvHash> done) {
         hash(checkName, done, () -> {});
     }

@@ -138,7 +138,7 @@ public final class PeriodicTasks {
         }
     }
 
-    /** Warns at most once a minute that leases do not expire, in case a migration copy was restored by accident. */
+    /** Warns at most once a minute that leases do not expire because this cluster is a live migration's target. */
     private void warnOfCopy() {
         long now = scheduler.nanoTime();
         if (!warnedOfCopy || now - warnedNanos > WARN_INTERVAL_NANOS) {

@@ -25,9 +25,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * On the leader, decides the cluster version: the members' lowest major.minor, or the downgrade target just below it.
- * Also decides the highest {@link CommandFormat} that all members support. While a member does not respond, an existing
- * version is kept, and a cluster without one gets the minimum, unless it was just restored. Thread-safe.
+ * On the leader, decides the cluster version: it rises to the members' lowest major.minor, and falls only in a
+ * downgrade. Also decides the highest {@link CommandFormat} that all members support. While a member does not respond,
+ * an existing version is kept, and a cluster without one gets the minimum. A newly restored cluster instead decides
+ * from the responses that it has. Thread-safe.
  *
  * <p>Source: etcd's {@code server/etcdserver/version/monitor.go}.
  */
@@ -61,7 +62,7 @@ public final class VersionMonitor {
         this.timeoutMillis = timeoutMillis;
     }
 
-    /** On the leader, polls all members for their versions, and proposes any change to the cluster version. */
+    /** On the leader, polls the members if the cluster version may need to change, and proposes the change. */
     public void check() {
         Leadership leadership = proposals.node().leadership();
         if (!leadership.isLeader() || isSettled()) {

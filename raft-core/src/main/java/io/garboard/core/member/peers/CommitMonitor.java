@@ -27,7 +27,10 @@ public final class CommitMonitor {
 
     private static final int STALL_ELECTION_TIMEOUTS = 5;
 
-    /** The shortest stall that triggers a poll. It is longer than a slow link takes to report its progress. */
+    /**
+     * The minimum time without replication progress before the leader asks the voters what they have received. It is
+     * longer than a slow link takes to report its progress.
+     */
     private static final long STALL_MILLIS_MIN = 5_000;
 
     private final RaftNode node;
@@ -36,7 +39,7 @@ public final class CommitMonitor {
     private final ClusterMembership members;
     private final Scheduler scheduler;
 
-    /** Rises with every commit and every voter's acknowledgement. */
+    /** The sum of the term, the commit index and the voters' match indexes, as of the last check. */
     private long progress;
 
     private long progressNanos;

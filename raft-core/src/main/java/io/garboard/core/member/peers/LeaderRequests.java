@@ -35,7 +35,7 @@ public final class LeaderRequests implements AutoCloseable {
      * An operation for the leader.
      *
      * @param request sent to a remote leader
-     * @param pending decodes a successful response
+     * @param response decodes a successful response
      * @param local executes the operation if this member leads
      * @param finalErrors errors from a remote leader that are not retried
      */
@@ -138,7 +138,6 @@ public final class LeaderRequests implements AutoCloseable {
             }
         }
 
-        /** Retries after a delay. */
         public void retry() {
             askedId = 0;
             scheduler.after(RETRY_DELAY_MILLIS, this::begin);
@@ -183,7 +182,6 @@ public final class LeaderRequests implements AutoCloseable {
         }
     }
 
-    /** Fails all pending requests. */
     @Override
     public void close() {
         closed = true;

@@ -42,7 +42,7 @@ public final class LinkMonitor {
     /** How long a link must stay broken before the leadership moves. Exceeds the transport's reconnect delay. */
     private static final long RECONNECT_MILLIS = 1_400;
 
-    /** The longer wait for a member that was down or isolated, since its connections come back one by one. */
+    /** Replaces {@link #RECONNECT_MILLIS} for a member that was down, since its links come back one by one. */
     private static final long RETURN_MILLIS = 15_000;
 
     private final RaftNode node;

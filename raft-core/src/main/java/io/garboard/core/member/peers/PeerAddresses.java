@@ -42,7 +42,7 @@ public final class PeerAddresses {
         this.introduced.addAll(settings.remotes());
     }
 
-    /** Called when the applied membership may have changed. */
+    /** Updates the network's peer addresses. Call whenever the applied membership may have changed. */
     public synchronized void refresh() {
         Map<Long, List<String>> urls = new LinkedHashMap<>();
         introduced.stream()
@@ -64,7 +64,10 @@ public final class PeerAddresses {
         }
     }
 
-    /** Returns the member's peer URLs, then its configured ones, since correcting wrong URLs needs a quorum. */
+    /**
+     * Returns the member's peer URLs from the member list, followed by those from the local configuration. The latter
+     * are a fallback, because correcting wrong URLs in the list needs a quorum.
+     */
     private List<String> urlsOf(ClusterMember member) {
         return Stream.concat(member.peerUrls().stream(), configured.getOrDefault(member.name(), List.of()).stream())
                 .distinct()

@@ -25,8 +25,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Delays a compaction until the backup writer has saved the revisions that it would remove, then proposes it. The wait
- * ends before the caller's deadline: a gap in the backups is better than a full quota. Thread-safe.
+ * Delays a compaction until automatic backups have saved the revisions that it would remove, then proposes it. The wait
+ * is limited, because a gap in the backups is better than a full quota. Thread-safe.
  */
 public final class Compactions {
 
@@ -88,7 +88,10 @@ public final class Compactions {
         });
     }
 
-    /** Asks all members to back up to the revision. Runs {@code next} once the writer, or all, have responded. */
+    /**
+     * Asks all members to back up the changes up to {@code revision}. Runs {@code next} once the member that writes the
+     * backups has responded, or all requests have ended.
+     */
     private void askAll(long revision, long waitMillis, Runnable next) {
         List<Long> others = state.members().members().stream()
                 .map(ClusterMember::id)
@@ -120,7 +123,10 @@ public final class Compactions {
         }
     }
 
-    /** Backs up the changes up to {@code revision} if this member is the backup writer, then reports whether it is. */
+    /**
+     * If this member writes the backups, waits a limited time for them to reach {@code revision}. Then tells
+     * {@code isWriter} whether this member writes the backups.
+     */
     public void save(long revision, Consumer<Boolean> isWriter) {
         save(revision, WAIT_MILLIS_MAX, isWriter);
     }

@@ -312,7 +312,7 @@ final class RaftAuthService implements AuthService {
                         context, AuthChange.newBuilder().setChangePassword(changed.setHashedPassword(hash)), done));
     }
 
-    /** Stores the client's own hash, as etcd does. An empty hash matches no password. */
+    /** Sets a password hash that the client supplied, as etcd does. An empty hash matches no password. */
     private void changeHash(
             RequestContext context, AuthUserChangePasswordRequest request, ResponseCallback<ResponseHeader> done) {
         // Go's base64 decoder skips line breaks.

@@ -205,7 +205,7 @@ public final class RaftClusterService implements ClusterService {
                         .build()));
     }
 
-    /** The leader's side of a promotion. */
+    /** Checks that the learner is ready, and proposes its promotion. Call on the leader. */
     public void promote(RequestContext context, long memberId, ResponseCallback<List<ClusterMember>> callback) {
         ResponseCallback<List<ClusterMember>> counted = promotions.counting(callback);
         proposals.readIndex(counted, () -> {
@@ -253,7 +253,7 @@ public final class RaftClusterService implements ClusterService {
                 .toList();
     }
 
-    /** Membership responses carry no revision. */
+    /** Returns a header with revision 0, since membership responses carry no revision. */
     private ResponseHeader header() {
         return headers.header(0);
     }

@@ -174,8 +174,8 @@ public final class RaftEncryptionService implements EncryptionService {
     }
 
     /**
-     * Returns the highest log index that is in neither the WAL nor the range that an outgoing snapshot still needs. A
-     * snapshot at index i counts as a log that starts at i + 1.
+     * Returns the log index up to which entries are gone from the WAL, capped at the index of the oldest snapshot that
+     * is being sent or may be resent.
      */
     private long forgottenIndex() {
         return Math.min(

@@ -152,7 +152,7 @@ public final class RaftLeaseService implements LeaseService {
         }
     }
 
-    /** A checkpoint that the renewal invalidated must be cleared through the log before the response is sent. */
+    /** Responds to a renewal. If that made the lease's TTL checkpoint obsolete, first clears it through the log. */
     private void respond(long leaseId, Renewal renewal, ResponseCallback<Long> callback) {
         if (!renewal.checkpointObsolete()) {
             callback.succeed(renewal.ttlSeconds());

@@ -55,7 +55,7 @@ final class ReadThreads implements AutoCloseable {
     private final LongSupplier nanoClock;
     private final Worker shortReads;
 
-    /** The moving share of short reads that were slow, in 1024ths. Concurrent updates may be lost. */
+    /** A moving average of the fraction of short reads that were slow, in 1024ths. Racing updates may be lost. */
     private volatile int slowShare;
 
     ReadThreads(

@@ -41,7 +41,6 @@ final class AutoDefrag {
         }
     }
 
-    /** Starts the defragmentation. Thread-safe. */
     private void start(DefragPolicy.Action action) {
         scheduler.after(0, () -> policy.started(scheduler.nanoTime(), action));
         if (action == DefragPolicy.Action.REWRITE) {

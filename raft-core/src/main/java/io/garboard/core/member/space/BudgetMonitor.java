@@ -22,8 +22,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tracks and logs the offenders of a quota or the memory limit: the resources whose growth has filled it. A
- * <em>review</em> recomputes them on a worker thread. Thread-safe, except {@link #tick}.
+ * Tracks the usage of one quota or of the memory limit, and logs its <em>offenders</em>: the resources whose growth has
+ * filled it. A <em>review</em> recomputes them on a worker thread. Thread-safe, except {@link #tick}.
  */
 final class BudgetMonitor {
 
@@ -109,7 +109,7 @@ final class BudgetMonitor {
         return last.garbageBytes();
     }
 
-    /** Returns how many bytes may be written before the usage must be reviewed again; 0 if a review is due. */
+    /** Returns how many bytes may be written before the usage per resource is measured again; 0 if that is due. */
     long bytesUntilReview(long usedBytes) {
         Review now = last;
         return now.isDue(usedBytes, meter.isExceeded(usedBytes, limits)) ? 0 : now.nextBytes() - usedBytes;
@@ -165,7 +165,7 @@ final class BudgetMonitor {
         return usage;
     }
 
-    /** Starts a usage review if one is due, and logs new write refusals. Call on the scheduler. */
+    /** Starts measuring the usage per resource if that is due, and logs new write refusals. Call on the scheduler. */
     void tick() {
         long usedBytes = usedBytes();
         boolean isDue = bytesUntilReview(usedBytes) == 0;

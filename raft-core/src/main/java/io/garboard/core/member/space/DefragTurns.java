@@ -52,7 +52,10 @@ public final class DefragTurns {
         return claimed.get() || defragmenting.getAsBoolean();
     }
 
-    /** Runs {@code start} unless a member is busy. {@code start} must make {@code defragmenting} return true. */
+    /**
+     * Runs {@code start} unless a member is defragmenting or about to, or this member is still backing off.
+     * {@code start} must make {@code defragmenting} return true.
+     */
     void tryStart(Runnable start) {
         if (nanoClock.getAsLong() - notBeforeNanos < 0
                 || defragmenting.getAsBoolean()

@@ -39,7 +39,7 @@ public final class Defragmenter implements AutoCloseable {
         boolean run() throws StorageException;
     }
 
-    /** Rewrites the backend. The result is false if it can only reclaim space, so that old values may remain. */
+    /** Rewrites the backend. The result is false if it was not rewritten, so that old values may remain on disk. */
     void rewrite(ResponseCallback<Boolean> callback) {
         submit(callback, false, this::rewriteOrReclaim);
     }

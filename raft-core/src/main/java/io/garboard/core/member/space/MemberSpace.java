@@ -11,7 +11,6 @@ import io.garboard.core.quota.MemoryLimit;
 import io.garboard.core.task.Worker;
 import org.jspecify.annotations.Nullable;
 
-/** Wires up the components that manage a member's storage and memory. */
 public final class MemberSpace implements AutoCloseable {
 
     public static final long TICK_MILLIS = 200;

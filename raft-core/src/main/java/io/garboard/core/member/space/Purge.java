@@ -17,8 +17,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Erases from this member's WAL and backend the data that an encryption change has replaced: plaintext, old ciphertext
- * and old wrapped keys. A marker file records the purged state version and its log index, so an interrupted purge is
- * repeated.
+ * and old wrapped keys. A marker file records each completed purge, so a restart repeats only an interrupted one.
  */
 public final class Purge {
 

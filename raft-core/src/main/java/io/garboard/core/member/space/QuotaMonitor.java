@@ -105,8 +105,8 @@ public final class QuotaMonitor implements BudgetMonitor.Meter {
     }
 
     /**
-     * Sets the Kubernetes prefixes, which may be written above the quota, if the store has keys under them. An alarm
-     * that already has the prefixes keeps them, since deleted keys still need a compaction.
+     * Sets the alarm's Kubernetes prefixes, under which writes may exceed the quota, if the store has keys under them.
+     * An alarm that already has prefixes still gets them, since Kubernetes must yet compact its deleted keys.
      */
     private QuotaAlarm withKubernetes(QuotaAlarm.Builder alarm) {
         List<ByteString> prefixes = config.kubernetes().literalParts();
@@ -117,7 +117,10 @@ public final class QuotaMonitor implements BudgetMonitor.Meter {
                 .build();
     }
 
-    /** Raises the NOSPACE alarm. Fails the callback with NO_SPACE if no reserve above the quota is available. */
+    /**
+     * Raises the NOSPACE alarm, and succeeds if writes may now use the reserve above the quota. Without a usable
+     * reserve, fails the callback with NO_SPACE. The alarm may be postponed until the members' releases are known.
+     */
     void raise(ResponseCallback<Boolean> callback) {
         boolean hasReserve = config.reservePercent() > 0;
         if (hasReserve && clusterSupportsReserve()) {

@@ -73,7 +73,7 @@ public final class WriteAdmission {
 
     /** The in-flight bytes of prioritized writes, by Kubernetes control plane. */
     private final Map<String, Long> vitalInFlight = new ConcurrentHashMap<>();
-    /** Waiting writes, which fit only if the in-flight writes take less space than estimated. */
+    /** Writes that wait for the in-flight writes to finish, because together they might cross a usage threshold. */
     private final Queue<Write<?>> parked = new ConcurrentLinkedQueue<>();
 
     WriteAdmission(
@@ -163,7 +163,7 @@ public final class WriteAdmission {
 
         private boolean vital;
         private final ResponseCallback<T> callback;
-        /** Whether this member has applied everything that was acknowledged before the write arrived. */
+        /** Whether a read index was already requested for this write, so that the next refusal is final. */
         private boolean caughtUp;
 
         Write(RequestContext context, Command command, WriteCost cost, ResponseCallback<T> callback) {
@@ -244,7 +244,7 @@ public final class WriteAdmission {
             return store.changesSince(key, revision);
         }
 
-        /** Returns false for a caller without permission, so that the error does not reveal whether a key exists. */
+        /** Returns whether the key exists, but false if the caller lacks permission, so that errors reveal nothing. */
         @Override
         public boolean exists(ByteString key) {
             return store.count(KeyRange.single(key.toByteArray())) > 0 && forbidden(context, command) == null;

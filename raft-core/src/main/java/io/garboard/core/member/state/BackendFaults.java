@@ -6,7 +6,7 @@ import io.garboard.spi.storage.StorageException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Retries a commit after a transient error or a full disk, and halts on any other. Called on the commit loop. */
+/** Retries a commit after a transient error or a full disk, and otherwise halts the member. Runs on the commit loop. */
 record BackendFaults(FaultHandler faults) implements StorageFaultListener {
 
     private static final Logger LOG = LoggerFactory.getLogger(BackendFaults.class);

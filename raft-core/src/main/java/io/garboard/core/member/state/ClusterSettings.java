@@ -51,7 +51,6 @@ public record ClusterSettings(
                 compactHashCheckInterval);
     }
 
-    /** Returns a copy with {@code --force-new-cluster} set. */
     public ClusterSettings forcedNew() {
         return withForceNew(true);
     }

@@ -36,7 +36,6 @@ public record MemberEnvironment(
         CommandFormat commands,
         MemberSoftware software) {
 
-    /** Creates an environment with an unknown software version. */
     public MemberEnvironment(
             MemberThreads threads,
             LongSupplier nanoClock,
@@ -75,7 +74,6 @@ public record MemberEnvironment(
                 threads, nanoClock, random, disk, nodes, wallClock, network, removal, commands, own);
     }
 
-    /** Returns an environment with real threads, the real clock and the real file system. */
     public static MemberEnvironment system() {
         return new MemberEnvironment(
                 MemberThreads.system(), System::nanoTime, new SecureRandom(), new FileDisk(), RaftNode::start);

@@ -58,8 +58,8 @@ public record MemberState(
         HeapBudget heap) {
 
     /**
-     * Without the compaction hash check, larger stores are compacted without a hash. Only HashKV of a compacted
-     * revision would use that hash, which does not justify reading a large store.
+     * The largest store whose compactions compute a hash while the compaction hash check is off. Only HashKV of a
+     * compacted revision would then use that hash, which does not justify reading a large store.
      */
     private static final long CHEAP_HASH_BYTES = 16 << 20;
 
@@ -160,11 +160,12 @@ public record MemberState(
                 heap);
     }
 
-    /** Checks that no rows are missing. Loading the index from a checkpoint skips rows, so it cannot prove that. */
+    /** Checks that the backend has lost no rows. Scans the key table unless loading the index has already read it. */
     private static void checkComplete(
             StateMachineStorage backend, AppliedPosition applied, MvccStore store, ClusterMembership members)
             throws StorageException {
-        // The applied index and term may have been lost together with the digests, which are in the same table.
+        // The table digests cannot reveal a lost applied index or term: they are in the same table, and may be lost
+        // too.
         boolean isEmpty = store.currentRevision() == 1 && members.members().isEmpty();
         if (applied.index() == 0 ? !isEmpty : applied.term() == 0) {
             throw StorageException.damage("table meta lacks the applied index or its term");

@@ -15,7 +15,6 @@ public record MinorVersion(int major, int minor) implements Comparable<MinorVers
     private static final Comparator<MinorVersion> ORDER =
             Comparator.comparingInt(MinorVersion::major).thenComparingInt(MinorVersion::minor);
 
-    /** Returns the parsed version, or null if the text is not a version. */
     public static @Nullable MinorVersion parse(String text) {
         Matcher matcher = FORM.matcher(text);
         return matcher.matches()

@@ -105,7 +105,10 @@ public final class Proposals {
         propose(command.setOnlyInTerm(term).build(), callback);
     }
 
-    /** Runs {@code read} once all writes acknowledged so far are applied, on the calling thread or a core loop. */
+    /**
+     * Runs {@code read} once all writes acknowledged so far are applied here, or fails {@code callback}. {@code read}
+     * may run on the calling thread, the Raft loop or the apply loop, so it must not block.
+     */
     public void readIndex(ResponseCallback<?> callback, Runnable read) {
         long startNanos = nanoClock.getAsLong();
         node.readIndex(new ReadIndexCallback() {

@@ -24,9 +24,9 @@ import org.junit.jupiter.api.Test;
  */
 public abstract class BackupStoreTck {
 
-    /** A number of files that exceeds one page of any store's listing. */
+    /** A number of files that exceeds the usual page of a store's listing, such as S3's 1,000. */
     private static final int MANY = 1_050;
-    /** A file size that a remote store must upload in several chunks. */
+    /** A file size that is large enough for a typical remote store to upload in several chunks. */
     private static final int LARGE_BYTES = 40 << 20;
 
     @SuppressWarnings("NullAway.Init")

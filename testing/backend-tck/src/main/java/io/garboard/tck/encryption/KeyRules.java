@@ -18,7 +18,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The base class of the key service's rule groups. A rule that hangs fails after three minutes. */
+/** The base class of the key service tests, which are called rules. A rule that hangs fails after three minutes. */
 @Timeout(value = 180, unit = TimeUnit.SECONDS, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 abstract class KeyRules {
 

@@ -8,7 +8,6 @@ import java.util.Map;
 record KeyServiceUnderTest(
         KeyEncryptionServiceProvider provider, FixtureStarter starter, Map<String, String> badOptionValues) {
 
-    /** Makes a fixture in an empty directory. */
     interface FixtureStarter {
         KeyServiceFixture start(Path temporary) throws Exception;
     }

@@ -107,7 +107,7 @@ public final class ChildMain {
         }
     }
 
-    /** Starts a thread that reclaims space once for every permit. */
+    /** Starts a thread that calls {@code reclaimSpace} once for each permit released on the returned semaphore. */
     private static Semaphore maintainInBackground(StateMachineStorage storage) {
         Semaphore due = new Semaphore(0);
         Thread thread = new Thread(() -> {
@@ -152,7 +152,7 @@ public final class ChildMain {
         }
     }
 
-    /** Only logs a failure: after CORRUPT, a backend's close may throw, as long as it does not hang or crash. */
+    /** Closes the storage, and only logs a StorageException: a backend may fail to close after it reported CORRUPT. */
     private static void closeQuietly(StateMachineStorage storage) {
         try {
             storage.close();

@@ -13,7 +13,10 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
-/** Detects an override of {@code copyTo} by reflection. A trial call could mistake a broken one for the default. */
+/**
+ * Detects whether a backend overrides {@code copyTo}. Uses reflection, because a trial call could not tell a broken
+ * override from the default method, which always fails.
+ */
 final class CopySupport {
 
     private static final Map<List<Object>, Boolean> DETECTED = new ConcurrentHashMap<>();

@@ -11,7 +11,6 @@ import org.assertj.core.api.Assertions;
 /** Copies of a closed storage's files, each corrupted in a different way, and all read by one child process. */
 final class DamagedCopies {
 
-    /** A way to corrupt a file. */
     interface Damage {
         void apply(DamagedFile file) throws Exception;
     }

@@ -33,7 +33,6 @@ abstract class ModelRules extends Rules {
     /** An open view and its expected content. */
     private record Held(ReadView view, Model model) {}
 
-    /** One seed's sequence of operations. */
     private final class Run {
 
         private final SplittableRandom random;

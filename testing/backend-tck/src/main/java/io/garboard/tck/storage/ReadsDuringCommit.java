@@ -13,8 +13,8 @@ import java.util.concurrent.CountDownLatch;
 
 /**
  * Detects whether a large commit blocks readers, by repeatedly opening, reading and closing views during it. The
- * commit's progress is measured in its thread's CPU time, which stops while the thread is not running. A read that
- * waits for the commit thus cannot start and end within one tenth of that time, however busy the machine is.
+ * committing thread's CPU time is divided into ten slices. A read that starts and ends within one slice cannot have
+ * waited for the whole commit. Unlike elapsed time, CPU time is not distorted by a busy machine.
  */
 final class ReadsDuringCommit {
 
@@ -44,7 +44,7 @@ final class ReadsDuringCommit {
         }
     }
 
-    /** Runs the commit, and returns the tenths of its CPU time (counted from 0) that contained a whole read. */
+    /** Runs the commit, and returns which of the middle tenths of its CPU time (1 to 8) contained a whole read. */
     BitSet tenths() throws Exception {
         long[] cpuNanos = new long[READS_MAX];
         int reads = 0;

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The base class of the storage rule groups. A rule that hangs fails after three minutes. */
+/** The base class of the storage tests, which are called rules. A rule that hangs fails after three minutes. */
 @Timeout(value = 180, unit = TimeUnit.SECONDS, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 abstract class Rules {
 

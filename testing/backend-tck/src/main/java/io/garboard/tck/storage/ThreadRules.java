@@ -32,8 +32,8 @@ abstract class ThreadRules extends Rules {
         StateMachineStorage storage = open();
         writeGeneration(storage, 0);
         AtomicLong committed = new AtomicLong();
-        // Counts the views in which a reader saw a new generation, which proves an overlap with the writer. Counting
-        // all views would not: on a busy machine, a reader opens hundreds while the writer waits for a CPU.
+        // Counts the views in which a reader saw a new commit, which proves that it ran alongside the writer. The
+        // number of all views proves nothing: a reader can open hundreds while the writer waits for a CPU.
         Semaphore overlaps = new Semaphore(0);
         try (Workers workers = new Workers()) {
             for (int i = 0; i < READERS; i++) {

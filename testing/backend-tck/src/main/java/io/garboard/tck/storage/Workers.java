@@ -11,8 +11,8 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Runs a rule's background threads. {@link #stopped} becomes true when the rule ends or any thread fails. Closing waits
- * for the threads, and rethrows the first failure.
+ * Runs a test's background threads. {@link #stopped} becomes true when the test ends or any thread fails. Closing waits
+ * for the threads, and throws an AssertionError if one of them failed or hangs.
  */
 final class Workers implements AutoCloseable {
 
@@ -30,7 +30,6 @@ final class Workers implements AutoCloseable {
     private final List<Future<?>> started = new ArrayList<>();
     private final AtomicBoolean stop = new AtomicBoolean();
 
-    /** Starts {@code work} in a thread of its own. */
     void start(Work work) {
         started.add(submitted(work));
     }
@@ -47,7 +46,6 @@ final class Workers implements AutoCloseable {
         });
     }
 
-    /** Whether the threads should end. */
     boolean stopped() {
         return stop.get();
     }

@@ -52,8 +52,8 @@ final class Benchmark {
     }
 
     /**
-     * Starts one member of each server before measuring, so that any build happens only once and a broken server fails
-     * early. Returns the servers' versions by name.
+     * Starts one member of each server that is not already running, so that any build happens before measuring and a
+     * broken server fails early. Returns the servers' versions by name.
      */
     Map<String, String> rehearse() throws IOException, InterruptedException {
         Map<String, String> versions = new LinkedHashMap<>();
@@ -72,7 +72,7 @@ final class Benchmark {
                 : Cluster.start(kind, members, options.tls(), Path.of(options.directory()));
     }
 
-    /** Alternates between the servers, each run on fresh data, so that drift in machine speed affects both equally. */
+    /** Runs a workload on the servers in turn, so that drift in machine speed affects both equally. */
     private List<Comparison> compare(Workload workload, int inFlight, int valueSizeBytes)
             throws IOException, InterruptedException {
         // The runs, by workload part and then by server.

@@ -33,7 +33,7 @@ public final class ClosedLoop implements CallListener, AutoCloseable {
     private boolean recording;
     private @Nullable String failure;
 
-    /** Opens the connections, assigning them round-robin to the servers, and the slots round-robin to them. */
+    /** Opens the connections, spread over the servers. The {@code slots} concurrent calls share them evenly. */
     public ClosedLoop(
             List<InetSocketAddress> servers,
             @Nullable SSLContext tls,

@@ -3,7 +3,7 @@ package io.garboard.bench.load;
 /** Supplies the requests of a {@link ClosedLoop}, and validates the responses. Called on the loop's thread. */
 public interface Requests {
 
-    /** Returns the next request for {@code slot}. The slot's previous request has completed. */
+    /** Returns the next request of the concurrent sender numbered {@code slot}, whose last one has completed. */
     Request next(int slot);
 
     /**

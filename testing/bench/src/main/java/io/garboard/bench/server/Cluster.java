@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 /** A local cluster on fresh data directories. {@link #close} stops the members and deletes their data. */
 public final class Cluster implements Servers {
 
-    /** The startup timeout is long because the launcher may have to build the server first. */
+    /** How long the members may take to start. It is long, as the launcher may have to build the server first. */
     private static final Duration READY_TIMEOUT = Duration.ofMinutes(10);
 
     private final Path directory;

@@ -28,7 +28,7 @@ public interface Servers extends AutoCloseable {
     /** Returns the time from launch until every member has served a linearizable read; 0 for external servers. */
     long readyNanos();
 
-    /** Stops the members with SIGTERM, restarts them on their data, and measures {@link #readyNanos} again. */
+    /** Restarts the members on their data, and measures {@link #readyNanos} again. Throws for external servers. */
     void restart() throws IOException, InterruptedException;
 
     @Override

@@ -38,7 +38,7 @@ final class HeaderBlock {
         return block.toByteArray();
     }
 
-    /** A literal header field without indexing whose name is in the static table; the index has a 4-bit prefix. */
+    /** Writes an HPACK literal field without indexing. {@code staticName} is its name's index in the static table. */
     private static void literal(ByteArrayOutputStream block, int staticName, String value) {
         if (staticName < 15) {
             block.write(staticName);

@@ -1,4 +1,4 @@
-/** A gRPC client made for measuring: one thread, plain sockets, no allocation per frame beyond the payload. */
+/** A gRPC client made for measuring: one thread, plain sockets, and as little allocation as possible. */
 @NullMarked
 package io.garboard.bench.wire;
 

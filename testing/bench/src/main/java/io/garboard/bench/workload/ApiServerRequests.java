@@ -12,7 +12,7 @@ import java.util.SplittableRandom;
 
 /**
  * Simulates a control plane's requests: 78 % reads of one object, 2 % list pages of a namespace, and 20 % writes. Each
- * slot writes its own object in a cycle: one create, eight updates, one delete.
+ * concurrent sender (slot) writes its own object in a cycle: one create, eight updates, one delete.
  */
 final class ApiServerRequests implements Requests {
 

@@ -29,7 +29,7 @@ final class Disturbance {
         byte[] run() throws IOException;
     }
 
-    /** Measures puts before and during one call of {@code method}, as the parts {@code before} and {@code during}. */
+    /** Measures puts before and during one call of {@code method}, and returns the two results in that order. */
     static List<Figures> measure(Session session, RpcMethod method, Preparation preparation) throws IOException {
         SplittableRandom random = new SplittableRandom(session.seed());
         Puts puts =

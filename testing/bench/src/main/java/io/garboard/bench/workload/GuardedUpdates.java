@@ -5,7 +5,7 @@ import io.garboard.bench.load.Request;
 import io.garboard.bench.load.Requests;
 import io.garboard.bench.wire.RpcMethod;
 
-/** Repeats kube-apiserver's update transaction. No other writer uses a slot's key, so every comparison succeeds. */
+/** Repeats kube-apiserver's update transaction. Each concurrent sender has its own key, so every compare succeeds. */
 final class GuardedUpdates implements Requests {
 
     private final ByteString value;

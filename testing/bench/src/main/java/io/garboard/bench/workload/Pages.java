@@ -10,7 +10,7 @@ import io.garboard.etcd.rpc.RangeResponse;
 import java.io.IOException;
 import java.util.function.Supplier;
 
-/** Requests list pages at a fixed revision. Each must be full, have {@code more} set, and count further keys. */
+/** Requests list pages at a fixed revision. Each response must be a full page and report that more keys follow. */
 final class Pages implements Requests {
 
     private final Supplier<ByteString> starts;

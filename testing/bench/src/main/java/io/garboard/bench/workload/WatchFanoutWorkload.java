@@ -104,7 +104,7 @@ final class WatchFanoutWorkload implements Workload {
             int count = WireScan.count(WatchResponse.EVENTS_FIELD_NUMBER, buffer, offset, length);
             long now = System.nanoTime();
             for (int i = 0; i < count; i++) {
-                // Assumes that a put reaches all watchers before the next does: exact with one put in flight.
+                // Assumes that each put reaches all watchers before the next one does, as with one put in flight.
                 Latencies.record(latencies, now - putNanos[(int) (events++ / watchers % putNanos.length)]);
             }
         }

@@ -15,7 +15,7 @@ public interface Workload {
     /** Returns the numbers of concurrent requests to measure with if {@code --in-flight} is not given. */
     List<Integer> defaultInFlight();
 
-    /** Prepares the servers, warms them up and measures them. Returns one result for each part of the workload. */
+    /** Runs the workload, including any preparation and warm-up. Returns the results of its measured parts. */
     List<Figures> run(Session session) throws IOException, InterruptedException;
 
     /** Returns whether the workload is deprecated: it then runs only if named, and prints its summary as a warning. */

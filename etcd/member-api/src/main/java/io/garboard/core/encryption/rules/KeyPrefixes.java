@@ -13,7 +13,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class KeyPrefixes {
 
-    /** The empty set, which matches no key. */
     public static final KeyPrefixes NONE = of(List.of());
 
     private static final byte WILDCARD = (byte) 0xff;
@@ -72,7 +71,6 @@ public final class KeyPrefixes {
         return prefixes.length == 0;
     }
 
-    /** Whether the key begins with any of the prefixes. */
     public boolean match(ByteString key) {
         return longestMatch(key) >= 0;
     }
@@ -93,7 +91,10 @@ public final class KeyPrefixes {
         return literals[index].length == prefixes[index].size();
     }
 
-    /** Returns the key bytes that the prefix matches: -1 on a mismatch, or more than the key has if it ends first. */
+    /**
+     * Returns how many bytes of the key the prefix matches, or -1 on a mismatch. If the key ends before the prefix
+     * does, the result exceeds the key's length.
+     */
     private static int matchLength(ByteString prefix, ByteString key) {
         int at = 0;
         for (int i = 0; i < prefix.size(); i++) {
@@ -116,7 +117,6 @@ public final class KeyPrefixes {
         return end;
     }
 
-    /** Whether {@code bytes} starts with {@code start}. */
     static boolean begins(ByteString bytes, byte[] start) {
         if (bytes.size() < start.length) {
             return false;

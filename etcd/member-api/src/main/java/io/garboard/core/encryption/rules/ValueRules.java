@@ -11,10 +11,10 @@ import io.garboard.etcd.rpc.TxnRequest;
 import java.util.List;
 
 /**
- * Decides which values may be put. Under a secret prefix, a value must start like a ciphertext of the active epoch, or
- * like Kubernetes' own ciphertext if that is exempt. Under a former prefix, which is being decrypted, it must not start
- * like a ciphertext of the keyring. Writes are checked when they are applied, so no value encrypted under an old state
- * is stored after a state change. Immutable.
+ * Decides which values may be put. Under an encrypted prefix, a value must start like a ciphertext of the active data
+ * key, or like Kubernetes' own ciphertext if that is exempt. Under a formerly encrypted prefix, it must not start like
+ * a ciphertext of the keyring. Writes are checked when they are applied, so no value encrypted under an old state is
+ * stored after a state change. Immutable.
  */
 public final class ValueRules {
 
