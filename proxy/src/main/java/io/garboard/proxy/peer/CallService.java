@@ -46,9 +46,9 @@ final class CallService implements HttpService {
         }
         context.handler().handleRequest(Handshake.from(http.headers()), request, new PeerCallback() {
             @Override
-            public void pending(PeerResponse pending) {
+            public void respond(PeerResponse result) {
                 response.complete(
-                        HttpResponse.of(HttpStatus.OK, MediaType.OCTET_STREAM, HttpData.wrap(pending.toByteArray())));
+                        HttpResponse.of(HttpStatus.OK, MediaType.OCTET_STREAM, HttpData.wrap(result.toByteArray())));
             }
 
             @Override

@@ -69,7 +69,7 @@ final class PeerCalls {
             return;
         }
         try {
-            callback.pending(PeerResponse.parseFrom(response.content().array()));
+            callback.respond(PeerResponse.parseFrom(response.content().array()));
         } catch (InvalidProtocolBufferException e) {
             LOG.warn("a member's response to a call is malformed: {}", e.getMessage());
             callback.fail(PeerFailure.CONNECTION_LOST);

@@ -48,7 +48,7 @@ final class FakePeer implements PeerHandler {
     volatile List<ClusterMember> members = List.of();
     final BlockingQueue<PeerAddress> introduced = new LinkedBlockingQueue<>();
     volatile Offer offer = header -> null;
-    volatile Response answer = (request, callback) -> callback.pending(PeerResponse.newBuilder()
+    volatile Response answer = (request, callback) -> callback.respond(PeerResponse.newBuilder()
             .setVersion(PeerVersionResponse.newBuilder().setServer("3.7.0"))
             .build());
 

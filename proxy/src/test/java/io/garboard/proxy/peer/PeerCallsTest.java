@@ -40,7 +40,7 @@ class PeerCallsTest {
         final CompletableFuture<PeerFailure> failure = new CompletableFuture<>();
 
         @Override
-        public void pending(PeerResponse answer) {
+        public void respond(PeerResponse answer) {
             response.complete(answer);
         }
 
@@ -68,7 +68,7 @@ class PeerCallsTest {
     @Test
     void concurrentCallsEachGetTheirOwnResponse() throws Exception {
         two.handler.answer = (request, callback) ->
-                callback.pending(renewed(request.getLeaseRenew().getId() + 1));
+                callback.respond(renewed(request.getLeaseRenew().getId() + 1));
         connect();
         List<Outcome> outcomes = new ArrayList<>();
         for (int i = 0; i < 500; i++) {

@@ -224,9 +224,9 @@ final class PeerRequestHandler implements PeerHandler {
                                 RequestContext.INTERNAL,
                                 request.getMemberPromote().getId(),
                                 to(callback, PeerResponses::members));
-            case MEMBERS -> callback.pending(PeerResponses.members(cluster.members()));
-            case VERSION -> callback.pending(version());
-            case ENCRYPTION -> callback.pending(encryption());
+            case MEMBERS -> callback.respond(PeerResponses.members(cluster.members()));
+            case VERSION -> callback.respond(version());
+            case ENCRYPTION -> callback.respond(encryption());
             case STATUS ->
                 services.maintenance()
                         .status(
@@ -240,11 +240,11 @@ final class PeerRequestHandler implements PeerHandler {
                 services.compactions()
                         .save(
                                 request.getSaveChanges().getRevision(),
-                                isWriter -> callback.pending(PeerResponse.newBuilder()
+                                isWriter -> callback.respond(PeerResponse.newBuilder()
                                         .setSaveChanges(PeerSaveChangesResponse.newBuilder()
                                                 .setWriter(isWriter))
                                         .build()));
-            case BODY_NOT_SET -> callback.pending(PeerResponses.refused(EtcdError.NOT_CAPABLE));
+            case BODY_NOT_SET -> callback.respond(PeerResponses.refused(EtcdError.NOT_CAPABLE));
         }
     }
 
@@ -306,12 +306,12 @@ final class PeerRequestHandler implements PeerHandler {
         return new ResponseCallback<>() {
             @Override
             public void succeed(T response) {
-                callback.pending(form.apply(response));
+                callback.respond(form.apply(response));
             }
 
             @Override
             public void fail(EtcdError error) {
-                callback.pending(PeerResponses.refused(error));
+                callback.respond(PeerResponses.refused(error));
             }
         };
     }

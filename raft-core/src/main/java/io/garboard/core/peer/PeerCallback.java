@@ -6,7 +6,7 @@ import io.garboard.core.peer.wire.PeerResponse;
 public interface PeerCallback {
 
     /** Called with the peer's response, which may carry an error. */
-    void pending(PeerResponse response);
+    void respond(PeerResponse response);
 
     /** Called if the request got no response. */
     void fail(PeerFailure failure);

@@ -82,12 +82,12 @@ final class LocalPeerNetwork implements PeerNetwork {
         }
         target.handleRequest(memberId, request, new PeerCallback() {
             @Override
-            public void pending(PeerResponse response) {
+            public void respond(PeerResponse response) {
                 // The way back may have been cut meanwhile.
                 if (links.reach(to, memberId) == null) {
                     callback.fail(PeerFailure.CONNECTION_LOST);
                 } else {
-                    callback.pending(response);
+                    callback.respond(response);
                 }
             }
 

@@ -46,7 +46,7 @@ final class RecordedPeer implements PeerHandler {
 
     @Override
     public void handleRequest(long fromMemberId, PeerRequest request, PeerCallback callback) {
-        callback.pending(PeerResponse.newBuilder()
+        callback.respond(PeerResponse.newBuilder()
                 .setVersion(PeerVersionResponse.newBuilder().setServer("3.7.0"))
                 .build());
     }

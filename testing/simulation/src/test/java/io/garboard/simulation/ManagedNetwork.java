@@ -299,8 +299,8 @@ final class ManagedNetwork implements PeerNetwork {
                 "called",
                 () -> other.network.handler.handleRequest(from, request, new PeerCallback() {
                     @Override
-                    public void pending(PeerResponse response) {
-                        once.accept(() -> callback.pending(response));
+                    public void respond(PeerResponse response) {
+                        once.accept(() -> callback.respond(response));
                     }
 
                     @Override

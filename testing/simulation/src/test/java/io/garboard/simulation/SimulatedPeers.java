@@ -163,7 +163,7 @@ final class SimulatedPeers implements PeerNetwork {
             }
             mine.handleRequest(from, request, new PeerCallback() {
                 @Override
-                public void pending(PeerResponse response) {
+                public void respond(PeerResponse response) {
                     back(() -> asker.answer(response));
                 }
 
@@ -195,7 +195,7 @@ final class SimulatedPeers implements PeerNetwork {
         }
 
         void answer(PeerResponse response) {
-            once(() -> callback.pending(response));
+            once(() -> callback.respond(response));
         }
 
         void fail(PeerFailure failure) {

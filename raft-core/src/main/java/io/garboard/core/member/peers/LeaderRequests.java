@@ -35,19 +35,19 @@ public final class LeaderRequests implements AutoCloseable {
      * An operation for the leader.
      *
      * @param request sent to a remote leader
-     * @param response decodes a successful response
+     * @param decoder decodes a successful response
      * @param local executes the operation if this member leads
      * @param finalErrors errors from a remote leader that are not retried
      */
     public record Call<T>(
             PeerRequest request,
-            Function<PeerResponse, T> response,
+            Function<PeerResponse, T> decoder,
             Consumer<Attempt<T>> local,
             Set<EtcdError> finalErrors) {
 
         /** A call that is retried on every error from a remote leader. */
-        public Call(PeerRequest request, Function<PeerResponse, T> response, Consumer<Attempt<T>> local) {
-            this(request, response, local, Set.of());
+        public Call(PeerRequest request, Function<PeerResponse, T> decoder, Consumer<Attempt<T>> local) {
+            this(request, decoder, local, Set.of());
         }
     }
 
@@ -144,9 +144,9 @@ public final class LeaderRequests implements AutoCloseable {
         }
 
         @Override
-        public void pending(PeerResponse response) {
+        public void respond(PeerResponse response) {
             if (!response.hasError()) {
-                succeed(call.response().apply(response));
+                succeed(call.decoder().apply(response));
                 return;
             }
             EtcdError error = PeerResponses.error(response.getError());

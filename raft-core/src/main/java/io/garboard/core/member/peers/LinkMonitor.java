@@ -108,8 +108,7 @@ public final class LinkMonitor {
      */
     private static List<Long> reachingFewer(Map<Long, PeerResponse> responses) {
         return responses.entrySet().stream()
-                .filter(respond ->
-                        !respond.getValue().getReach().getMemberIdsList().containsAll(responses.keySet()))
+                .filter(entry -> !entry.getValue().getReach().getMemberIdsList().containsAll(responses.keySet()))
                 .map(Map.Entry::getKey)
                 .toList();
     }
@@ -151,7 +150,7 @@ public final class LinkMonitor {
 
     public void respond(long fromMemberId, PeerReachRequest request, PeerCallback callback) {
         if (node.isWalStalled() || node.pauses() < 0 || network.activeSinceNanos(fromMemberId) == 0) {
-            callback.pending(PeerResponses.refused(EtcdError.NOT_CAPABLE));
+            callback.respond(PeerResponses.refused(EtcdError.NOT_CAPABLE));
             return;
         }
         PeerPoll.ask(
@@ -168,7 +167,7 @@ public final class LinkMonitor {
                     if (node.unavailability().isEmpty()) {
                         reached.addMemberIds(config.memberId());
                     }
-                    callback.pending(PeerResponse.newBuilder().setReach(reached).build());
+                    callback.respond(PeerResponse.newBuilder().setReach(reached).build());
                 });
     }
 

@@ -47,7 +47,7 @@ public final class PeerPoll {
         for (ClusterMember member : members) {
             network.call(member.id(), request, timeoutMillis, new PeerCallback() {
                 @Override
-                public void pending(PeerResponse response) {
+                public void respond(PeerResponse response) {
                     poll.complete(member.id(), response.hasError() ? null : response);
                 }
 

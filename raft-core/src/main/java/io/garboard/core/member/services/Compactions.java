@@ -111,7 +111,7 @@ public final class Compactions {
         for (long memberId : others) {
             network.call(memberId, request, waitMillis, new PeerCallback() {
                 @Override
-                public void pending(PeerResponse response) {
+                public void respond(PeerResponse response) {
                     responded.accept(response.getSaveChanges().getWriter());
                 }
 

@@ -184,7 +184,7 @@ class VersionMonitorTest {
             if (server.isEmpty()) {
                 callback.fail(PeerFailure.UNREACHABLE);
             } else {
-                callback.pending(PeerResponse.newBuilder()
+                callback.respond(PeerResponse.newBuilder()
                         .setVersion(PeerVersionResponse.newBuilder()
                                 .setServer(server)
                                 .setCommandFormat(format))

@@ -36,7 +36,7 @@ class DefragTurnsTest {
                         PeerVersionResponse.Builder answer = PeerVersionResponse.newBuilder()
                                 .setDefragmenting(turns.get((Long) call[0]).isBusy());
                         messages.add(() -> ((PeerCallback) call[3])
-                                .pending(PeerResponse.newBuilder()
+                                .respond(PeerResponse.newBuilder()
                                         .setVersion(answer)
                                         .build()));
                     });
