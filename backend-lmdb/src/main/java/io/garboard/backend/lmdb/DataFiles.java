@@ -45,7 +45,10 @@ final class DataFiles {
         return list().stream().mapToLong(DataFiles::number).max().orElse(0);
     }
 
-    /** Deletes all data, lock and temporary files, except the data file with this number. */
+    /**
+     * Deletes all data, lock and temporary files, except the data file with this number. Deletes nothing if there is no
+     * data file (number 0), because a leftover may then be the last copy.
+     */
     void deleteLeftovers(long number) throws IOException {
         for (Path file : list()) {
             String name = file.getFileName().toString();

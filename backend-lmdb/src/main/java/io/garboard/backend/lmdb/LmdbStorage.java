@@ -66,6 +66,8 @@ final class LmdbStorage implements StateMachineStorage {
             if (number == 0) {
                 // Create the file under a temporary name, so that an empty data file always means corruption.
                 number = 1;
+                // A crash may have left this file torn. It never has rows, unlike a defragmentation's temporary file.
+                DataFiles.delete(files.temporary(number));
                 open(number, files.temporary(number)).readers().close();
                 files.publish(number);
             }

@@ -111,6 +111,21 @@ class CompactionTest {
     }
 
     @Test
+    void anUnfinishedFirstFileIsDeletedButNoFileThatMayHaveRows() throws StorageException, IOException {
+        Opened.open(directory).close();
+        Files.move(directory.resolve("data-1.mdb"), directory.resolve("data-1.mdb.saved"));
+        for (String name : List.of("data-1.mdb.tmp", "data-1.mdb.tmp-lock", "data-2.mdb.tmp")) {
+            Files.write(directory.resolve(name), new byte[100]);
+        }
+        try (StateMachineStorage storage = Opened.open(directory)) {
+            Opened.putRevisions(storage, 0, 10, 10);
+        }
+        assertThat(names())
+                .containsExactlyInAnyOrder(
+                        "ENGINE", "LOCK", "data-1.mdb", "data-1.mdb-lock", "data-1.mdb.saved", "data-2.mdb.tmp");
+    }
+
+    @Test
     void closingTheStorageAbortsCompaction() throws Exception {
         ExecutorService threads = Executors.newSingleThreadExecutor();
         LmdbStorage storage = (LmdbStorage) Opened.open(directory, EAGER);
