@@ -157,12 +157,12 @@ final class GuardedTxn {
 
     /**
      * Replaces {@code ignore_value} with the key's value. If the key is missing, sets {@code ignore_lease} instead, so
-     * that the put still fails with "key not found".
+     * that the put still fails with "key not found". The lease is cleared then, because etcd rejects a put with both.
      */
     private static PutRequest withValue(PutRequest put, @Nullable ByteString value) {
         PutRequest.Builder written = put.toBuilder().setIgnoreValue(false);
         return value == null
-                ? written.setIgnoreLease(true).build()
+                ? written.setIgnoreLease(true).clearLease().build()
                 : written.setValue(value).build();
     }
 

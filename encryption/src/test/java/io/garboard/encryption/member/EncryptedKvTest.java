@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.garboard.core.command.EncryptionState;
+import io.garboard.core.command.Reencryption;
 import io.garboard.core.encryption.rules.KeyPrefixes;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.service.KvService;
@@ -113,6 +114,34 @@ class EncryptedKvTest {
         this.<DeleteRangeResponse>next()
                 .succeed(DeleteRangeResponse.newBuilder().addPrevKvs(ROW).build());
         assertThat(outcome.error).isEqualTo(EtcdError.KEYS_UNAVAILABLE);
+    }
+
+    /** etcd rejects a put with both a lease and {@code ignore_lease}, even in a branch that is not taken. */
+    @Test
+    void rewrittenPutOfAMissingKeyHasNoLease() {
+        turnOn();
+        current = secrets(current.state().toBuilder()
+                .setReencryption(Reencryption.getDefaultInstance())
+                .build());
+        PutRequest put = PutRequest.newBuilder()
+                .setKey(KEY)
+                .setIgnoreValue(true)
+                .setLease(7)
+                .build();
+        kv.txn(
+                INTERNAL,
+                TxnRequest.newBuilder()
+                        .addFailure(RequestOp.newBuilder().setRequestPut(put))
+                        .build(),
+                new Outcome<>());
+        this.<TxnResponse>next()
+                .succeed(TxnResponse.newBuilder()
+                        .addResponses(ResponseOp.newBuilder().setResponseRange(RangeResponse.getDefaultInstance()))
+                        .build());
+        TxnRequest guarded = (TxnRequest) requests.getLast();
+        PutRequest sent = guarded.getSuccess(0).getRequestTxn().getFailure(0).getRequestPut();
+        assertThat(sent.getIgnoreLease()).isTrue();
+        assertThat(sent.getLease()).isZero();
     }
 
     @Test
