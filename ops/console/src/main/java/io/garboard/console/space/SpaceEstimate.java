@@ -36,7 +36,7 @@ final class SpaceEstimate {
             if (samples.rows() > 0) {
                 kinds.add(extrapolated(kubernetes.parse(next).resource(), samples, response.getCount()));
             }
-            next = firstKey(keys, kubernetes, end);
+            next = end.equals(KeyReader.ALL) ? ByteString.EMPTY : firstKey(keys, kubernetes, end);
         }
         kinds.sort(Comparator.comparingLong(Usage::getBytes).reversed());
         return kinds;

@@ -113,6 +113,16 @@ class SpaceCountTest {
     }
 
     @Test
+    void anEstimateEndsAtAPrefixWithoutARangeEnd() throws Exception {
+        FakeKv kv = new FakeKv();
+        kv.put("/registry/nodes/n", 100, 1);
+        ByteString last = ByteString.copyFrom(new byte[] {-1, 'a'});
+        kv.rows.put(last, KeyValue.newBuilder().setKey(last).build());
+        List<Usage> kinds = SpaceEstimate.of(new KeyReader(kv), KubernetesPrefixes.DEFAULT);
+        assertThat(kinds.stream().mapToLong(Usage::getKeys).sum()).isEqualTo(2);
+    }
+
+    @Test
     void longNamesAreCountedButNotAllKept() throws Exception {
         FakeKv kv = new FakeKv();
         for (int i = 0; i < 60; i++) {
