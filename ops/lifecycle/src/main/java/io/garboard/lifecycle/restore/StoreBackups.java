@@ -298,7 +298,10 @@ public final class StoreBackups implements Backups {
             }
             return plan;
         } catch (AmbiguousRestoreException e) {
-            throw new IOException("add a timeline to the restore setting: " + String.join("; ", e.choices()), e);
+            throw new IOException(
+                    e.summary() + ": " + String.join("; ", e.choices())
+                            + ". In the restore setting, use the keys timeline and to-revision instead of flags",
+                    e);
         }
     }
 }
