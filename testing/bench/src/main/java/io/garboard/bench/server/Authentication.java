@@ -2,6 +2,7 @@ package io.garboard.bench.server;
 
 import io.garboard.bench.wire.RpcMethod;
 import io.garboard.etcd.rpc.AuthUserAddRequest;
+import io.garboard.etcd.rpc.AuthUserDeleteRequest;
 import io.garboard.etcd.rpc.AuthUserGrantRoleRequest;
 import io.garboard.etcd.rpc.AuthenticateRequest;
 import io.garboard.etcd.rpc.AuthenticateResponse;
@@ -12,13 +13,19 @@ import org.jspecify.annotations.Nullable;
 
 /** Enables and disables authentication through one member, with {@code root} as the only user. */
 public record Authentication(
-        InetSocketAddress member, @Nullable SSLContext tls) {
+        InetSocketAddress member, @Nullable SSLContext tls) implements AutoCloseable {
 
     private static final String ROOT = "root";
 
-    /** Adds the root user to a running cluster, which must not have it yet. */
+    /** Adds the root user to a running cluster or, if the cluster was started with it, disables authentication. */
     public static Authentication of(Servers servers) throws IOException {
-        return addUser(servers.addresses().get(0), servers.tls());
+        String token = servers.token();
+        if (token == null) {
+            return addUser(servers.addresses().get(0), servers.tls());
+        }
+        Authentication authentication = new Authentication(servers.addresses().get(0), servers.tls());
+        authentication.disable(token);
+        return authentication;
     }
 
     static Authentication addUser(InetSocketAddress member, @Nullable SSLContext tls) throws IOException {
@@ -49,5 +56,13 @@ public record Authentication(
 
     public void disable(String token) throws IOException {
         Probe.ask(member, tls, token, RpcMethod.AUTH_DISABLE, new byte[0]);
+    }
+
+    /** Deletes the root user, whose password is no secret. Authentication must be disabled. */
+    @Override
+    public void close() throws IOException {
+        AuthUserDeleteRequest user =
+                AuthUserDeleteRequest.newBuilder().setName(ROOT).build();
+        Probe.ask(member, tls, null, RpcMethod.USER_DELETE, user.toByteArray());
     }
 }

@@ -13,6 +13,7 @@ public enum RpcMethod {
     DEFRAGMENT("/etcdserverpb.Maintenance/Defragment"),
     SNAPSHOT("/etcdserverpb.Maintenance/Snapshot"),
     USER_ADD("/etcdserverpb.Auth/UserAdd"),
+    USER_DELETE("/etcdserverpb.Auth/UserDelete"),
     USER_GRANT_ROLE("/etcdserverpb.Auth/UserGrantRole"),
     AUTH_ENABLE("/etcdserverpb.Auth/AuthEnable"),
     AUTH_DISABLE("/etcdserverpb.Auth/AuthDisable"),

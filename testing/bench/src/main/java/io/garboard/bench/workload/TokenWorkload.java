@@ -41,12 +41,16 @@ final class TokenWorkload implements Workload {
         try (ClosedLoop loop = session.loop(puts)) {
             loop.run(session.warmUpNanos());
         }
-        Authentication authentication = Authentication.of(session.servers());
-        for (int i = 0; i < TURNS; i++) {
-            turns.add(measure(session, puts, "without", null));
-            String token = authentication.enable();
-            turns.add(measure(session, puts, "with", token));
-            authentication.disable(token);
+        try (Authentication authentication = Authentication.of(session.servers())) {
+            for (int i = 0; i < TURNS; i++) {
+                turns.add(measure(session, puts, "without", null));
+                String token = authentication.enable();
+                try {
+                    turns.add(measure(session, puts, "with", token));
+                } finally {
+                    authentication.disable(token);
+                }
+            }
         }
         return turns;
     }
