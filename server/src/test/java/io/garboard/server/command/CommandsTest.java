@@ -2,9 +2,17 @@ package io.garboard.server.command;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.garboard.core.datadir.DataDir;
+import io.garboard.core.datadir.Name;
+import io.garboard.core.member.bootstrap.LogBootstrap;
+import io.garboard.core.wal.WalIdentity;
+import io.garboard.lifecycle.startup.StartEnvironment;
 import io.garboard.server.flags.Flag;
 import io.garboard.server.flags.Flag.Section;
 import io.garboard.server.flags.ServerFlags;
+import io.garboard.server.launch.DataDirectory;
 import io.garboard.server.launch.ExitCode;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -43,6 +51,20 @@ class CommandsTest {
 
     private String err() {
         return err.toString(StandardCharsets.UTF_8);
+    }
+
+    @Test
+    void inspectNamesAForcedStartAsScriptsKnowIt(@TempDir Path directory) throws IOException {
+        DataDir dir = DataDirectory.at(directory, null);
+        Files.createFile(Files.createDirectories(dir.path(Name.STORAGE)).resolve("data"));
+        LogBootstrap.createEmpty(StartEnvironment.system().wal(dir), dir.wal(), new WalIdentity(1, 2));
+
+        assertThat(run("inspect", "--force-new-cluster", "-w", "json", directory.toString()))
+                .isEqualTo(ExitCode.OK);
+
+        JsonNode next = new ObjectMapper().readTree(out()).path("nextStart");
+        assertThat(next.path("description").asText()).contains("as the only member");
+        assertThat(next.path("step").asText()).isEqualTo("Start");
     }
 
     @ParameterizedTest
