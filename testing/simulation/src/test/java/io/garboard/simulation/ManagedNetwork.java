@@ -154,7 +154,7 @@ final class ManagedNetwork implements PeerNetwork {
         return !handler.hasLeaderEntry() && receiver.handler.isStarted(id());
     }
 
-    /** The rule of the proxy's {@code Whereabouts}: the process at the listed address keeps its place. */
+    /** The rule of the proxy's {@code PeerLocator}: the process at the listed address keeps its place. */
     private boolean isCloneTo(ManagedNetwork receiver) {
         ManagedMachine original = life.machine.clonedFrom;
         return original != null
