@@ -6,7 +6,7 @@ import java.util.Set;
  * The CORS origins and host names that may use the HTTP endpoints and the JSON API.
  *
  * @param corsOrigins the allowed origins; {@code *} for all, empty if not configured (etcd's {@code --cors})
- * @param hostWhitelist host names accepted in plain-text HTTP requests; {@code *} for all (etcd's
+ * @param hostWhitelist host names accepted in plain-text HTTP requests; {@code *} or empty for all (etcd's
  *     {@code --host-whitelist})
  */
 public record AccessRules(Set<String> corsOrigins, Set<String> hostWhitelist) {

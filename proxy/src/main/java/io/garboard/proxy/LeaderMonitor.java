@@ -4,8 +4,8 @@ import io.garboard.core.service.Member;
 import io.garboard.proxy.call.ActiveCalls;
 
 /**
- * Ends the streams that this member cannot serve. Streams that require a leader end only after three consecutive
- * election timeouts without one, since reconnecting costs clients more than a short wait. Confined to the timer thread.
+ * Ends the streams that this member cannot serve. Streams that require a leader end only after three consecutive checks
+ * without one, since reconnecting costs clients more than a short wait. Confined to the timer thread.
  */
 final class LeaderMonitor {
 

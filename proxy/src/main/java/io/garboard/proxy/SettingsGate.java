@@ -49,7 +49,7 @@ final class SettingsGate extends ChannelOutboundHandlerAdapter {
     private void closeUnlessOpen(ChannelHandlerContext ctx) {
         if (!open && held != null) {
             var unused = ctx.close();
-            // Later writes fail on the closed channel.
+            // Stop holding back writes, so that later ones fail on the closed channel.
             open = true;
             held.removeAndFailAll(new ClosedChannelException());
         }

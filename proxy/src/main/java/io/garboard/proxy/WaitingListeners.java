@@ -47,7 +47,7 @@ public final class WaitingListeners implements AutoCloseable {
         this.overview = overview;
         try {
             tls = config.tls() == null ? null : new ReloadingTls(config.tls());
-            // With SO_REUSEPORT, skip the client URLs: listening would take connections from the other process.
+            // With SO_REUSEPORT, skip the client URLs, so as not to take connections from a process that serves them.
             listen(
                     config.reusePort() ? List.of() : config.clientUrls(),
                     server -> server.childChannelPipelineCustomizer(pipeline -> pipeline.addFirst(new SettingsGate()))

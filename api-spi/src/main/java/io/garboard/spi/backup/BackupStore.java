@@ -54,8 +54,8 @@ public interface BackupStore extends Closeable {
     record Page(List<StoredFile> files, String resumeAfter) {}
 
     /**
-     * Returns the first files whose names sort after {@code name}, which need not exist. The store chooses how many.
-     * Override this if the store can seek: a week of backups has 60,000 files, and a member mostly needs only the
+     * Returns a page of the files whose names sort after {@code name}, which need not exist. The store sets the page
+     * size. Override this if the store can seek: a week of backups has 60,000 files, and a member mostly needs the
      * newest.
      */
     default Page listAfter(String name) throws IOException {

@@ -49,7 +49,7 @@ public final class KeyServiceOptions {
         return given.getOrDefault(option.name(), fallback == null ? "" : fallback);
     }
 
-    /** Returns the configured value of {@code option} or its default, unless the result is an empty string. */
+    /** Returns the configured value of {@code option}, or its default. An empty string yields an empty result. */
     public Optional<String> optionalText(KeyServiceOption option) {
         return Optional.of(text(option)).filter(text -> !text.isEmpty());
     }

@@ -28,8 +28,8 @@ public final class EngineMarker {
      * Claims {@code directory} for the named backend. Marks an empty directory, and does nothing if the directory is
      * already marked with that name.
      *
-     * @throws StorageException REFUSED if the directory belongs to another backend, or has files but no marker; FULL if
-     *     the disk has no space for the marker; CORRUPT if the marker cannot be read or written
+     * @throws StorageException REFUSED if the directory belongs to another backend, is inaccessible, or has files but
+     *     no marker; FULL if the disk has no space for the marker; CORRUPT for any other I/O error
      */
     public static void claim(Path directory, String backendName) throws StorageException {
         try {

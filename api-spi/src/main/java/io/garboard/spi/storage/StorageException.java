@@ -24,7 +24,7 @@ public final class StorageException extends Exception {
         FULL,
         /**
          * Stored data is corrupt or unreadable, or an I/O error leaves its state unknown. The member must stop. It
-         * rebuilds the backend only if the exception came from {@link StorageException#damage(String)}.
+         * rebuilds the backend without further checks only if {@link StorageException#isDamage} is true.
          */
         CORRUPT,
         /**

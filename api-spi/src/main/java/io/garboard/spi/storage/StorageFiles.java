@@ -61,7 +61,7 @@ public final class StorageFiles {
         }
     }
 
-    /** Returns whether {@link #noteFailedForce} was called since the last {@link #forgetFailedForce}. */
+    /** Returns whether the marker file of {@link #noteFailedForce} exists. Returns true if that is unknown. */
     public static boolean hasFailedForce(Path directory) {
         return !Files.notExists(directory.resolve(FSYNC_FAILED_MARKER));
     }
@@ -111,7 +111,7 @@ public final class StorageFiles {
     /**
      * Checks that a copy would not fill the file system, leaving headroom for the WAL and concurrent commits.
      *
-     * @throws StorageException FULL if {@code bytes} do not fit into {@code directory}
+     * @throws StorageException FULL unless there is space for {@code bytes} plus equal headroom (at most 128 MiB)
      */
     public static void requireSpace(Path directory, long bytes) throws StorageException {
         long neededBytes = bytes + Math.min(bytes, 128L << 20);

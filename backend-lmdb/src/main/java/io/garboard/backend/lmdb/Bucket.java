@@ -24,7 +24,7 @@ final class Bucket {
     /**
      * Decodes a bucket, or returns an empty one for null.
      *
-     * @throws IllegalArgumentException if {@code encoded} is corrupt
+     * @throws IllegalArgumentException if an entry is truncated or has an invalid length
      */
     static Bucket decode(byte @Nullable [] encoded) {
         Bucket bucket = new Bucket();
@@ -78,7 +78,7 @@ final class Bucket {
         rows.put(suffix, value);
     }
 
-    /** Removes a row; false if there is none. */
+    /** Removes a row, and returns whether it existed. */
     boolean remove(byte[] suffix) {
         return rows.remove(suffix) != null;
     }

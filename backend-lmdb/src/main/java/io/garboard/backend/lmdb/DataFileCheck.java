@@ -12,8 +12,8 @@ import java.nio.file.Path;
  * process with a signal.
  *
  * <p>Both meta pages must be valid, and all pages reachable from the newer one must pass {@link TreeCheck}. This reads
- * the whole file except large values, at the disk's speed or about 5 GB per CPU second. The file may be shorter than
- * its meta page says, if the missing pages are free.
+ * all pages in use except the bulk of large values, at the disk's speed or about 5 GB per CPU second. The file may be
+ * shorter than its meta page says, if the missing pages are free.
  *
  * <pre>
  * meta page   0 page number u64, 10 flags u16, 16 magic u32, 20 version u32, 24 address u64, 32 map size u64,

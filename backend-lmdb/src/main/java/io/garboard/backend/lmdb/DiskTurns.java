@@ -7,8 +7,8 @@ import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 
 /**
- * Makes multi-key reads and cursor scans take turns to read ahead, so that they do not flood the disk's queue and delay
- * other reads. A multi-key read's turn has 8 to 64 disk requests, and aims to take 3 ms. While multi-key reads are
+ * Makes multi-key reads and cursor scans read ahead one at a time, so that they do not flood the disk's queue and delay
+ * other reads. A multi-key read may issue as many requests per turn as take about 3 ms. While multi-key reads are
  * active, a scan pauses after each turn for three times as long as the turn took, up to 100 ms. Thread-safe.
  */
 final class DiskTurns {

@@ -19,7 +19,7 @@ final class Headroom {
 
     private Headroom() {}
 
-    /** Throws FULL if {@code batch} would use the part of the map that is reserved for deletes. */
+    /** Throws FULL if {@code batch} is mostly puts, and could use the part of the map that is reserved for deletes. */
     static void check(WriteBatch batch, EnvInfo info, StorageSize size, Generation generation) throws StorageException {
         long pageBytes = generation.pageBytes();
         long mapPages = info.mapSize / pageBytes;

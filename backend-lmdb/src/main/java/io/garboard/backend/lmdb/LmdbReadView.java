@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 import org.lmdbjava.Dbi;
 import org.lmdbjava.LmdbException;
 
-/** A read transaction borrowed from its data file's pool. Every method holds the {@link Reader}'s monitor. */
+/** A read transaction borrowed from its data file's pool. Every read holds the {@link Reader}'s monitor. */
 final class LmdbReadView implements ReadView {
 
     private final Generation generation;

@@ -12,7 +12,7 @@ import org.lmdbjava.GetOp;
 import org.lmdbjava.LmdbException;
 import org.lmdbjava.SeekOp;
 
-/** Iterates over LMDB's rows and those in each {@link Bucket}. Copies a value out of the map only on request. */
+/** Iterates over LMDB's rows and those in each {@link Bucket}. Outside buckets, values are copied only on request. */
 final class LmdbRowCursor implements RowCursor {
 
     private static final byte[] NO_KEY = {};
@@ -47,7 +47,7 @@ final class LmdbRowCursor implements RowCursor {
             checkOpen();
             try {
                 onRow = !ended && advance() && (toExclusive == null || Arrays.compareUnsigned(key, toExclusive) < 0);
-                ended = !onRow; // LMDB may restart if it is advanced past the end
+                ended = !onRow; // an LMDB cursor may start over if it is advanced past the end
                 return onRow;
             } catch (LmdbException | IllegalArgumentException e) {
                 throw view.failed(e);

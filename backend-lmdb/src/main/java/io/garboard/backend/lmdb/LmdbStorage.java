@@ -229,7 +229,7 @@ final class LmdbStorage implements StateMachineStorage {
         return current;
     }
 
-    /** Starts a new record of the keys that commits change. Returns the previous record, or null if there is none. */
+    /** Starts collecting the keys that commits change in a new list. Returns the previous list, or null. */
     @Nullable
     TouchedKeys collectTouched() {
         synchronized (commitLock) {

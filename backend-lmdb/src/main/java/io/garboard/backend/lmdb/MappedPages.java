@@ -67,8 +67,8 @@ final class MappedPages {
             return;
         }
         long first = pageOf(memory, start);
-        // Ignore an I/O error, which copying the value will report. If the empty range fails too, the kernel lacks
-        // MADV_POPULATE_READ (before 5.14), so touch each page instead.
+        // The call with an empty range tests whether the kernel has MADV_POPULATE_READ (5.14). If so, ignore the I/O
+        // error, which copying the value will report. If not, touch each page instead.
         if (memory.madvise(first, end - first, MADV_POPULATE_READ) == 0
                 || memory.madvise(first, 0, MADV_POPULATE_READ) == 0) {
             return;

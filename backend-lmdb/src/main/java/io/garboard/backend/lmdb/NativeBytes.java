@@ -24,9 +24,9 @@ final class NativeBytes {
     private static final Runtime RUNTIME = Runtime.getSystemRuntime();
 
     /**
-     * The alignment of {@link #window}, as a power of two. That ByteBuffer spans 2 GiB of native memory from a multiple
-     * of 1 GiB, so any value of up to 1 GiB fits into one. The JIT compiles a copy through a ByteBuffer to a plain
-     * memory copy, whereas JNR's copy goes through JNI.
+     * The base-2 logarithm of the alignment of {@link #window}. That ByteBuffer covers 2 GiB of native memory and
+     * starts at a multiple of 1 GiB, so any value of up to 1 GiB fits into one window. The JIT compiles a copy through
+     * a ByteBuffer to a plain memory copy, whereas JNR's copy goes through JNI.
      */
     private static final int WINDOW_BITS = 30;
 

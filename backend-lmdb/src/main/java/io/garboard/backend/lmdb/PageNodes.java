@@ -51,7 +51,7 @@ final class PageNodes {
         return node.keyBytes() > 0 && node.keyBytes() <= KEY_BYTES_MAX;
     }
 
-    /** Whether the packed (offset, size) pairs, padded to even sizes, exactly cover {@code from} to {@code to}. */
+    /** Whether the entries exactly fill the range. An extent is {@code offset << 32 | size}, before padding. */
     private static boolean isContiguous(long[] extents, int from, int to) {
         Arrays.sort(extents);
         long end = from;

@@ -12,15 +12,16 @@ import org.lmdbjava.Txn;
  * Reads ahead for one multi-key read or cursor scan. The kernel's readahead is disabled for LMDB's memory map, because
  * it would read dozens of unrelated rows with each row.
  *
- * <p>Instances take {@link DiskTurns turns} to read large values. A single-key read thus waits for at most one turn,
- * plus one page or readahead window per instance. Confined to the thread that holds the transaction.
+ * <p>Only one instance at a time prefetches large values (see {@link DiskTurns}). At the disk, a single-key read thus
+ * queues behind at most one batch of such requests, plus one page or readahead window for each instance. Confined to
+ * the thread that holds the transaction.
  */
 final class Prefetch {
 
     /** Disk requests this close together are merged, since reading the gap costs less than another request. */
     private static final int GAP_BYTES_MAX = 32 << 10;
 
-    /** Access counts as sequential while at least one in this many bytes of the traversed file range is used. */
+    /** Access no longer counts as sequential once it spans about this many times the bytes that it has read. */
     private static final int DENSITY_DIVISOR = 6;
 
     private static final int WINDOW_BYTES = 2 * REQUEST_BYTES;
@@ -37,7 +38,7 @@ final class Prefetch {
     private long leaf;
     private long windowEnd;
 
-    // The start address of the current sequential run, and the bytes used in it.
+    // The address at which the current sequential access began, and the bytes read since.
     private long runStart;
     private long usedBytes;
 
@@ -149,7 +150,7 @@ final class Prefetch {
         ends[requests++] = end;
     }
 
-    /** Reads all queued ranges, and blocks until they are in memory. */
+    /** Requests all queued ranges from the disk, and blocks until the last page of each is in memory. */
     void flush() {
         if (requests == 0) {
             return;

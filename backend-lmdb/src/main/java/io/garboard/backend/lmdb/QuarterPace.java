@@ -5,9 +5,9 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
 /**
- * Limits background defragmentation to a quarter of the time, leaving the CPU and the disk to client requests. So that
- * the copy finishes, pauses are shortened if it would be slower than {@value #BYTES_PER_SECOND_MIN} bytes a second, or
- * than twice the rate of concurrent commits.
+ * Lets defragmentation run for a quarter of the time, leaving the CPU and the disk to client requests. To make sure
+ * that the copy finishes, pauses are shortened if its rate would fall below {@value #BYTES_PER_SECOND_MIN} bytes a
+ * second, or below twice the rate of concurrent commits.
  */
 final class QuarterPace implements CopyPace {
 

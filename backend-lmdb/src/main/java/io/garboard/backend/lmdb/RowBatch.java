@@ -14,7 +14,7 @@ import org.lmdbjava.Dbi;
  */
 final class RowBatch {
 
-    /** Only one in this many large values is checked for being in memory, until a check finds one that is not. */
+    /** Every n-th large value is tested for being in memory. Once one is not, the remaining ones are prefetched. */
     private static final int SAMPLE_ROWS = 16;
 
     private final List<byte[]> keys;
@@ -35,8 +35,8 @@ final class RowBatch {
     }
 
     /**
-     * Sorts {@link #order} by the first eight bytes of each key, with the key's index in the low {@link #indexBits}
-     * bits. Low key bits are dropped if the index would not fit, which is safe because the order only affects speed.
+     * Fills and sorts {@link #order}. Each element packs a key's first eight bytes above the key's index in the list.
+     * The lowest key bits are dropped if both do not fit, which is safe because the order only affects speed.
      */
     private void sort() {
         long least = -1;

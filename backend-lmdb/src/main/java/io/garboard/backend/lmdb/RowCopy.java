@@ -68,7 +68,7 @@ final class RowCopy {
         }
     }
 
-    /** Prepares a copy, with the largest table last. {@code to} must have the same tables, and no rows. */
+    /** Prepares a copy that takes the table with the most rows last. {@code to} must have the same tables, empty. */
     RowCopy(Generation from, Generation to) {
         this.from = from;
         this.to = to;
@@ -107,7 +107,7 @@ final class RowCopy {
 
     /**
      * Recopies changed keys and then copies further rows, until none is left or about {@code bytesMax} bytes are
-     * written. The rows are on disk when this returns.
+     * written. This fsyncs the rows, but not the meta page that makes the step durable.
      *
      * @return the approximate number of bytes written
      */

@@ -14,7 +14,7 @@ import org.lmdbjava.GetOp;
  */
 final class RowFinder {
 
-    /** Caps the backoff: after the next row was the wrong guess n times in succession, 2^n lookups do not try it. */
+    /** The maximum backoff exponent. After n consecutive misses, the next 2^n lookups do not try the cursor step. */
     private static final int MISSED_STEPS_MAX = 6;
 
     private final Dbi<NativeBytes> table;

@@ -11,8 +11,7 @@ import java.util.Arrays;
  * </pre>
  *
  * <p>The encoding preserves order. A short key still sorts before the keys that it is a prefix of, because 00 is the
- * lowest byte, and a bucket directly follows the row whose key is its prefix. The extra byte is free for etcd's 17-byte
- * revisions, since LMDB pads rows to an even length.
+ * lowest byte, and a bucket directly follows the row whose key is its prefix.
  */
 final class RowKey {
 

@@ -9,7 +9,7 @@ import jnr.ffi.types.intptr_t;
 import jnr.ffi.types.size_t;
 import org.jspecify.annotations.Nullable;
 
-/** The C library's functions for mapped memory. They are bound lazily, since a small store never needs them. */
+/** The C library's functions for mapped memory. They are bound lazily, since a small store may never need them. */
 final class SystemMemory {
 
     /** Whether this is Linux. The C functions are used only there, because madvise's constants differ elsewhere. */

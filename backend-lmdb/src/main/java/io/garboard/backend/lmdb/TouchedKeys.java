@@ -45,7 +45,7 @@ final class TouchedKeys implements WriteBatch.Visitor {
         return overflowed;
     }
 
-    /** The bytes of keys and values that were written or deleted. */
+    /** Returns the total size of the changed keys, and of the values that were put. */
     long writtenBytes() {
         return writtenBytes;
     }

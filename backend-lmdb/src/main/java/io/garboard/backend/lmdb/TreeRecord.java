@@ -6,7 +6,7 @@ import java.nio.ByteBuffer;
  * LMDB's descriptor of a B+tree (MDB_db), stored in a meta page or under a table's name in the main tree.
  *
  * <pre>
- * 0 page size u32 (of the free pages' tree), 4 flags u16, 6 depth u16, 8 statistics, 40 root page u64
+ * 0 page size u32 (set only for the tree of free pages), 4 flags u16, 6 depth u16, 8 statistics, 40 root page u64
  * </pre>
  */
 record TreeRecord(int flags, int depth, long root) {

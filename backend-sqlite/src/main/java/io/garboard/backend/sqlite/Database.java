@@ -53,7 +53,7 @@ final class Database {
         Database database = new Database(directory);
         try {
             database.deleteLeftovers();
-            // Not !Files.exists, which is also true on an I/O error: an empty database would then replace the data.
+            // Files.exists is false on an I/O error too, so using it could replace the data with an empty database.
             if (Files.notExists(database.file)) {
                 database.create();
             }

@@ -57,8 +57,8 @@ final class RevisionKey {
     }
 
     /**
-     * Returns the rowid at which a scan from {@code key} starts, or {@link #NONE} if all revision keys sort before
-     * {@code key}. The scan may still have to skip smaller keys that have the same main revision.
+     * Returns the rowid at which a scan from {@code key} starts, or {@link #NONE} if {@code key} is beyond every main
+     * revision that fits. The scan may still have to skip smaller keys that have the same main revision.
      */
     static long floor(byte[] key) {
         long exact = pack(key);

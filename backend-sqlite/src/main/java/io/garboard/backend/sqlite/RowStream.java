@@ -34,7 +34,7 @@ final class RowStream {
         return new RowStream(reader, table.scanRevisions, statement, true);
     }
 
-    /** Opens a scan of the rows whose keys are not revisions, from {@code from}. It starts before the first row. */
+    /** Opens a scan of the rows whose keys are stored as blobs, from {@code from}. It starts before the first row. */
     static RowStream ofRows(Reader reader, TableRows table, byte[] from) throws SQLException {
         PreparedStatement statement = reader.take(table.scanRows);
         statement.setBytes(1, from);

@@ -10,7 +10,7 @@ import java.util.List;
 /**
  * The SQLite backend's options.
  *
- * @param maxSizeBytes a batch that adds rows is refused if the database would exceed this size
+ * @param maxSizeBytes the database's size limit; {@link Writer} allows batches of deletes a reserve beyond it
  * @param maxReaders the maximum number of open views
  * @param reclaimMinFreePercent space is reclaimed only while at least this percentage of the database is free
  */

@@ -11,7 +11,7 @@ import java.sql.SQLException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A read transaction on a borrowed connection. Every method holds the {@link Reader}'s monitor. */
+/** A read transaction on a borrowed connection. It holds the {@link Reader}'s monitor while it uses the connection. */
 final class SqliteReadView implements ReadView {
 
     private final ReaderPool pool;

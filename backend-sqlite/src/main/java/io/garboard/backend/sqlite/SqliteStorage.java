@@ -242,7 +242,7 @@ final class SqliteStorage implements StateMachineStorage {
         }
     }
 
-    /** Checkpoints and truncates SQLite's WAL, retrying while older views prevent it. Returns false if cancelled. */
+    /** Checkpoints and truncates SQLite's WAL. Returns false if cancelled; throws if open views keep preventing it. */
     private boolean checkpoint(BooleanSupplier cancelled) throws StorageException {
         for (int i = 0; i < CHECKPOINT_ATTEMPTS; i++) {
             if (cancelled.getAsBoolean()) {

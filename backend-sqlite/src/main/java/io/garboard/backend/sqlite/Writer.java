@@ -22,7 +22,7 @@ import org.sqlite.SQLiteErrorCode;
  */
 final class Writer implements WriteBatch.Visitor {
 
-    /** Batches with no more puts than deletes may exceed the size limit by 1/16 of it, or by 64 pages if more. */
+    /** A batch with no more puts than deletes may exceed the size limit by 1/16, or by 64 pages if that is larger. */
     private static final int RESERVE_DIVISOR = 16;
 
     /**
@@ -151,7 +151,7 @@ final class Writer implements WriteBatch.Visitor {
         }
     }
 
-    /** Returns the database's size limit in pages. Near it, a batch of at least half deletes gets a higher one. */
+    /** Returns the page limit for this batch. Near the size limit, it adds a reserve unless puts outnumber deletes. */
     private long limitFor(WriteBatch batch, StorageSize before) {
         long reservePages = Math.max(64, maxPages / RESERVE_DIVISOR);
         boolean near = before.allocatedBytes() / Database.PAGE_BYTES > maxPages - reservePages;

@@ -24,7 +24,7 @@ public final class AesGcmWrapping {
     private final SecureRandom random;
     private final @Nullable Provider provider;
 
-    /** Uses {@code provider}, as a key in a PKCS #11 token requires, or the JVM's preferred provider if it is null. */
+    /** A null {@code provider} selects the JVM's preferred one. A PKCS #11 key needs its token's provider. */
     public AesGcmWrapping(SecureRandom random, @Nullable Provider provider) {
         this.random = random;
         this.provider = provider;

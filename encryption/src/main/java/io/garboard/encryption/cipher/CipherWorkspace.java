@@ -140,7 +140,7 @@ final class CipherWorkspace {
         return known;
     }
 
-    /** Passes the associated data, the header up to the salt and then the etcd key, in one call, which is faster. */
+    /** Passes the associated data (the header before the salt, then the etcd key) in one call, which is faster. */
     private void updateAad(Cipher cipher, byte[] record, int recordOffset, Range key) {
         int length = EncryptedValue.SALT_OFFSET + key.length;
         byte[] joined = aad;

@@ -87,7 +87,7 @@ public final class DecryptedValueCache {
         return new long[stripes.length];
     }
 
-    /** Caches a value that {@code seed} has just decrypted. */
+    /** Tries to cache a value that {@code seed} has just decrypted. */
     void put(EncryptedValue value, Seed seed, byte[] plain, int plainOffset) {
         stripes[stripe(value)].put(value, seed, plain, plainOffset);
     }
@@ -151,7 +151,7 @@ public final class DecryptedValueCache {
         /** A slot of the hash table holds a nonce prefix and an entry's address. */
         private static final int SLOT_LONGS = 2;
 
-        /** The bytes of cache per hash table slot, chosen so that a bucket is rarely full of valid entries. */
+        /** The hash table has about one slot per this many bytes of cache, so that a bucket is rarely full. */
         private static final int SLOT_BYTES = 256;
 
         static final long NO_ADDRESS = 0;
@@ -164,7 +164,7 @@ public final class DecryptedValueCache {
         private final int ringBits;
         private final AtomicReferenceArray<ByteBuffer> segments;
 
-        /** Indexed by segment. */
+        /** The bytes in use in each segment. */
         private final int[] usedBytes;
 
         private int allocatedSegments;
@@ -242,12 +242,12 @@ public final class DecryptedValueCache {
             return inSegment ? address + value.entryBytes() : NO_ADDRESS;
         }
 
-        /** Returns the entry's address, trying {@code hint} first, which must not point inside an entry. */
+        /** Returns the entry's address, or NO_ADDRESS. First tries {@code hint}, which must be an entry boundary. */
         private long find(EncryptedValue value, long hint) {
             return hint != NO_ADDRESS && isValid(hint) && isAt(value, hint) ? hint : find(value);
         }
 
-        /** Returns the entry's address. During a concurrent write it may be wrong, but is still safe to read. */
+        /** Returns the entry's address, or NO_ADDRESS. During a write it may be wrong, but is still safe to read. */
         private long find(EncryptedValue value) {
             long[] slots = table;
             if (slots.length == 0) {

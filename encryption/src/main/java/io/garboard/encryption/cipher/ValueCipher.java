@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * ciphertexts. The whole result is authenticated together with the keyring ID, the epoch and the etcd key. No method
  * blocks or calls a key service. Thread-safe, but each thread keeps its own workspace, so use few threads.
  *
- * <p>Encryption and decryption neither modify nor keep their input arrays. Source and target must not overlap.
+ * <p>Input arrays are not modified, and may be reused once a call returns. Source and target must not overlap.
  */
 public final class ValueCipher {
 
@@ -86,7 +86,7 @@ public final class ValueCipher {
     /**
      * Returns the epoch in a value's header, without authenticating it. Used to count the values of old epochs.
      *
-     * @throws IllegalArgumentException if the value is not encrypted, or is truncated
+     * @throws IllegalArgumentException if the value lacks the magic number, or is too short for a header and a tag
      */
     public static int epochOf(byte[] bytes, int offset, int length) {
         if (!isEncrypted(bytes, offset, length) || length < OVERHEAD_BYTES) {

@@ -13,7 +13,7 @@ public final class ValueCipherException extends Exception {
     public enum Kind {
         /** The data key is not in memory, for example because the key service is unreachable. Retriable. */
         KEY_UNAVAILABLE,
-        /** The key service does not have the key that wrapped the value's data key. */
+        /** The key service cannot unwrap the value's data key, usually because it lacks the key that wrapped it. */
         WRONG_KEY,
         /** The value does not start with the magic number of encrypted values. */
         NOT_ENCRYPTED,

@@ -87,7 +87,7 @@ final class TimedKeyService implements KeyEncryptionService {
     @Override
     public void close() {
         try {
-            // A new TimedCalls bypasses the limit on stuck threads, since closing the service may release them.
+            // Use a new TimedCalls, so that the limit on stuck calls cannot block the close that may release them.
             new TimedCalls("key-service-close").worker().finish(timeout, RuntimeException.class, service);
         } catch (TimeoutException e) {
             LOG.warn("key service '{}' did not close: {}", provider, e.getMessage());

@@ -1,4 +1,4 @@
-/** The file behind {@code --encryption-config}: {@link io.garboard.encryption.config.EncryptionConfigFile} reads it. */
+/** Parses the {@code --encryption-config} file: see {@link io.garboard.encryption.config.EncryptionConfigFile}. */
 @NullMarked
 package io.garboard.encryption.config;
 

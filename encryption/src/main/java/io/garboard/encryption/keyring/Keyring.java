@@ -279,7 +279,6 @@ public record Keyring(Id id, long generation, int activeEpoch, List<Epoch> epoch
             }
         }
 
-        /** Creates an epoch that is not retired. */
         public static Epoch of(
                 int number, Algorithm algorithm, String provider, WrappedKey wrappedSeed, Instant created) {
             return new Epoch(number, algorithm, provider, wrappedSeed.keyId(), wrappedSeed, created, null);

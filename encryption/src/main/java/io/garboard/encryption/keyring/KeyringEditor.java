@@ -59,7 +59,6 @@ public final class KeyringEditor {
         return provider;
     }
 
-    /** Checks the health of the current key service. */
     KeyServiceStatus check() throws KeyServiceException {
         return service.check();
     }
@@ -89,10 +88,11 @@ public final class KeyringEditor {
         return services.current().unwraps(provider, probe, PROBE_CONTEXT);
     }
 
-    /** Returns whether every unretired data key is wrapped by the current key service, rather than a previous one. */
+    /** Returns whether the current key service wrapped every unretired data key. False if that cannot be verified. */
     public boolean isOnCurrentService(Keyring keyring) {
         try {
-            // Compare key IDs too: a KMS plugin may unwrap with any key of its account, even one due to be destroyed.
+            // If the provider is the same, compare key IDs too: a KMS plugin may unwrap with any key of its account,
+            // even one that is due to be destroyed.
             boolean isAmbiguous = services.previous().stream()
                     .anyMatch(each -> each.provider().equals(provider));
             String keyId = isAmbiguous ? probe().keyId() : null;

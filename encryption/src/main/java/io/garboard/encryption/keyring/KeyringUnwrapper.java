@@ -153,7 +153,7 @@ public final class KeyringUnwrapper implements UnwrappedKeyring.Source, AutoClos
         return health.failure() == null;
     }
 
-    /** Returns whether the first attempt to unwrap the active data key is still pending. */
+    /** Returns whether unwrapping the active data key is yet to be attempted. False while the service is failing. */
     public boolean isPending() {
         UnwrappedKeyring now = latest;
         return health.failure() == null
@@ -173,7 +173,7 @@ public final class KeyringUnwrapper implements UnwrappedKeyring.Source, AutoClos
         return !everUnwrapped && latest != null;
     }
 
-    /** Returns whether the key service is failing. False if it has reported WRONG_KEY for the active data key. */
+    /** Returns whether the key service is failing. It is no outage if the active data key failed with WRONG_KEY. */
     public boolean isOutage() {
         UnwrappedKeyring now = latest;
         return health.failure() != null
@@ -183,7 +183,7 @@ public final class KeyringUnwrapper implements UnwrappedKeyring.Source, AutoClos
                                 .isEmpty());
     }
 
-    /** Returns the last {@link KeyringEditor#probe} result; null without previous key services, or if polling fails. */
+    /** Returns the last {@link KeyringEditor#probe}; null if there is no previous service, or the last poll failed. */
     public @Nullable WrappedKey probe() {
         return probe;
     }
@@ -311,7 +311,7 @@ public final class KeyringUnwrapper implements UnwrappedKeyring.Source, AutoClos
         }
     }
 
-    /** Records a failed health check or unwrap, and schedules a retry with exponential backoff. */
+    /** Records a failed health check or unwrap, and schedules a retry. The backoff grows until a check succeeds. */
     private void failed(KeyServiceException failure, long nowMillis) {
         long pause = settings.retryMinMillis() << Math.min(failures, 20);
         failures++;

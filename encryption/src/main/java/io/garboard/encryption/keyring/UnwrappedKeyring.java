@@ -31,7 +31,6 @@ public final class UnwrappedKeyring {
         this.failures = Map.copyOf(failures);
     }
 
-    /** Returns an instance in which no data key is unwrapped yet. */
     public static UnwrappedKeyring stillWrapped(Keyring keyring) {
         return new UnwrappedKeyring(keyring, Map.of(), Map.of());
     }
@@ -85,7 +84,7 @@ public final class UnwrappedKeyring {
         return Optional.ofNullable(seeds.get(epoch));
     }
 
-    /** Returns why the epoch's data key could not be unwrapped; empty if it was, or if no attempt was made. */
+    /** Returns the failure that {@link #unwrap} recorded for the epoch's data key, if any. */
     public Optional<KeyServiceException> failure(int epoch) {
         return Optional.ofNullable(failures.get(epoch));
     }

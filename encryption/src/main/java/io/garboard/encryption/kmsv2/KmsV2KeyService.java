@@ -56,7 +56,7 @@ final class KmsV2KeyService implements KeyEncryptionService {
                     .setUid(UUID.randomUUID().toString())
                     .build();
             EncryptResponse response = contract.checked(plugin().encrypt(request));
-            // Ignore the health field: AWS's plugin reports an error for 30 s after a Decrypt with a disabled key.
+            // Use only the key ID: AWS's plugin reports itself unhealthy for 30 s after a Decrypt with a disabled key.
             String current = plugin().status(StatusRequest.getDefaultInstance()).getKeyId();
             if (!response.getKeyId().equals(current) && !response.getKeyId().equals(check().currentKeyId())) {
                 throw new KeyServiceException(
@@ -113,7 +113,7 @@ final class KmsV2KeyService implements KeyEncryptionService {
 
     /**
      * Classifies a failed Decrypt. Most plugins return UNKNOWN or INTERNAL for any failure, so this method checks the
-     * plugin's health: a healthy plugin that could not decrypt must lack the key.
+     * plugin's health: a healthy plugin that could not decrypt is assumed to lack the key.
      */
     private KeyServiceException decryptFailure(WrappedKey wrapped, StatusRuntimeException failure)
             throws KeyServiceException {

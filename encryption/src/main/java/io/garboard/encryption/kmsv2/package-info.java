@@ -1,6 +1,6 @@
 /**
- * {@code kms-v2}: the client of Kubernetes' KMS v2 plugin API, so that every plugin written for kube-apiserver (AWS, Azure,
- * Google Cloud, Vault and others) serves Garboard too.
+ * The {@code kms-v2} key service: a client of Kubernetes' KMS v2 API, so that Garboard can use the KMS v2 plugins
+ * written for kube-apiserver (AWS, Azure, Google Cloud, Vault and others).
  */
 @NullMarked
 package io.garboard.encryption.kmsv2;

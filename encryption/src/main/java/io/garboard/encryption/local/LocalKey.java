@@ -4,12 +4,12 @@ import io.garboard.encryption.aead.WipeableKey;
 import java.time.Instant;
 import java.util.Arrays;
 
-/** One version of the key in a key file. Wiped with the file's other versions. */
+/** One version of the key in a key file. The reader of the file must wipe all its versions after use. */
 record LocalKey(String id, Instant created, WipeableKey key) {
 
     static final int SIZE_BYTES = 32;
 
-    /** Moves the key out of {@code bytes}, which are wiped. */
+    /** Copies the key from {@code bytes}, and then wipes that array. */
     LocalKey(String id, Instant created, byte[] bytes) {
         this(id, created, new WipeableKey("AES", SIZE_BYTES));
         System.arraycopy(bytes, 0, key.bytes(), 0, SIZE_BYTES);

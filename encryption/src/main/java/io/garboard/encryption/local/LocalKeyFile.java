@@ -96,7 +96,7 @@ public final class LocalKeyFile {
      * Returns the keys, oldest first. The caller must wipe them.
      *
      * @throws NoSuchFileException if there is no file
-     * @throws BadKeyFileException if the file is not a valid key file, or other users can access it
+     * @throws BadKeyFileException if the file is not a valid key file, or its permissions are too broad
      */
     List<LocalKey> read() throws IOException {
         checkPermissions();
@@ -149,7 +149,7 @@ public final class LocalKeyFile {
                     try {
                         Files.setAttribute(temporary, attribute, value);
                     } catch (FileSystemException e) {
-                        // The owner may not belong to the file's group. That matters only if the group has access.
+                        // Setting the group fails if this user is not in it. That matters only if the group has access.
                         if (!isUnusedGroup) {
                             throw e;
                         }
@@ -194,7 +194,7 @@ public final class LocalKeyFile {
         keys.forEach(LocalKey::wipe);
     }
 
-    /** Thrown if a file is not a key file, is corrupt, or is accessible to users other than its owner. */
+    /** Thrown if a file is not a key file, is corrupt, or has permissions that are too broad. */
     public static final class BadKeyFileException extends IOException {
 
         private static final long serialVersionUID = 1;

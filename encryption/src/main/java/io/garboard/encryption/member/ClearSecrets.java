@@ -65,8 +65,8 @@ public final class ClearSecrets implements AutoCloseable {
     private volatile @Nullable Coverage searchedWith;
 
     /**
-     * The state whose change triggers a full search. Secrets under a former prefix become plaintext only as
-     * re-encryption reaches them, so the end of re-encryption is a change too.
+     * The part of the encryption state that triggers a search of all keys when it changes. Secrets under a formerly
+     * encrypted prefix are decrypted gradually, so the end of that decryption counts as a change too.
      */
     private record Coverage(List<ByteString> prefixes, List<ByteString> former, boolean isDecrypting) {
         static Coverage of(EncryptionState state) {

@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decrypts the rows of a range response on their way from the backend to the response buffer. Each row is copied into a
- * reused scratch array, and then written to the target with its value decrypted. If the backend exposes a row in place
- * and its plaintext is cached, only the row's first and last bytes are copied: they identify the cache entry.
+ * reused scratch array, and then written to the target with its value decrypted. If the backend exposes a large row in
+ * place and its plaintext is cached, only its first and last bytes are copied: they identify the cache entry.
  *
  * <p>Processing stops at the first row that cannot be decrypted. {@link #finish} then returns the reason, and no row
  * may be sent. Not thread-safe: one thread must make all calls from the first row to {@link #finish} or {@link #clear}.
@@ -84,7 +84,7 @@ final class DecryptingBuffer implements ResponseBuffer {
         } catch (UnusableValueException e) {
             failure = e;
         } catch (RuntimeException e) {
-            // Keep the exception from the backend, which calls this method and is not at fault. finish() rethrows it.
+            // Do not throw into the backend, which calls this method and is not at fault. finish() rethrows it.
             unexpectedFailure = e;
         }
     }
@@ -211,8 +211,8 @@ final class DecryptingBuffer implements ResponseBuffer {
     }
 
     /**
-     * Returns the callback for the range request that fills this buffer. The callback runs {@code readAgain} if the
-     * encryption rules changed during the read, or if the keys are still being unwrapped.
+     * Returns the callback for the range request that fills this buffer. The callback runs {@code readAgain} if a
+     * change of the encryption rules may have affected the read, or if a needed key is still being unwrapped.
      */
     ResponseCallback<RangeResponse> callbackFor(
             EncryptedCall<RangeRequest, RangeResponse> call, EncryptionRules.Source source, Runnable readAgain) {

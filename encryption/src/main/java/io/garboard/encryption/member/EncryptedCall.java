@@ -56,7 +56,7 @@ abstract class EncryptedCall<Q, T> implements ResponseCallback<T> {
 
     abstract T decrypt(T response, EncryptionRules now) throws UnusableValueException;
 
-    /** Called when a write was refused because the encryption rules changed. Writes override this to retry. */
+    /** Called when a write was refused because the encryption rules changed. Puts and txns override this to retry. */
     void restart(int nextTries) {
         callback.fail(EtcdError.ENCRYPTION_CHANGED);
     }
@@ -69,7 +69,7 @@ abstract class EncryptedCall<Q, T> implements ResponseCallback<T> {
         return false;
     }
 
-    /** Whether the response is so large that the delivering thread decrypts it, rather than the callback's executor. */
+    /** Whether the response is too large to decrypt on the callback's executor. The delivering thread then does it. */
     boolean isLong(T response) {
         return false;
     }
@@ -147,7 +147,7 @@ abstract class EncryptedCall<Q, T> implements ResponseCallback<T> {
         return now.isOff() ? sentWith : now;
     }
 
-    /** Runs the task after a delay if the keys are still being unwrapped, and otherwise fails the call. */
+    /** Runs the task after a delay if keys are still being unwrapped, up to the retry limit. Otherwise fails. */
     final void retry(UnusableValueException failure, Runnable task) {
         if (rules.current().isTransient(failure) && waits < ATTEMPTS_MAX) {
             rules.retryLater(waits++, () -> callback.execute(task));

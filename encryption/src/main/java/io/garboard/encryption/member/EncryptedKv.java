@@ -52,7 +52,7 @@ final class EncryptedKv implements KvService {
         if (!call.involvesSecrets(now)) {
             call.sendPlain(now);
         } else if (request.getIgnoreValue() && now.isReencrypting()) {
-            // The value that ignore_value keeps must be re-encrypted, which takes a transaction.
+            // ignore_value keeps the stored value, which must be read and re-encrypted. That needs a transaction.
             TxnRequest alone =
                     TxnRequest.newBuilder().addSuccess(Txns.put(request)).build();
             txn(context, alone, callback.map(Txns::onlyPut), tries);
@@ -260,7 +260,7 @@ final class EncryptedKv implements KvService {
         }
 
         /**
-         * Repeats a read-only transaction that may have compared ciphertext. One that writes would have been refused.
+         * Repeats a read-only transaction that may have compared ciphertext. If it wrote, it would have been refused.
          */
         @Override
         boolean readAgain(EncryptionRules now) {

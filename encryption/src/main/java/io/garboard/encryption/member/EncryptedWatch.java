@@ -47,7 +47,7 @@ final class EncryptedWatch implements WatchService {
         /** How many times a response waits for a data key to be unwrapped before its watcher is cancelled. */
         private static final int WAITS_MAX = 12;
 
-        /** The memory limit for remembered create requests. Beyond it, every event is checked for ciphertext. */
+        /** The memory limit for remembering the watched ranges. Beyond it, every event is checked for ciphertext. */
         private static final int CREATED_BYTES_MAX = 512 << 10;
 
         private static final int REQUEST_OVERHEAD_BYTES = 128;

@@ -55,7 +55,7 @@ final class EncryptionController {
     private long nextKekRotationNanos;
     private long nextServiceChangeNanos = System.nanoTime();
 
-    /** The state version at which an audit found rows outside all prefixes that need an old data key, or -1. */
+    /** The state version at which rows outside the prefixes were found to block a data key's destruction, or -1. */
     private long blockedVersion = -1;
 
     EncryptionController(
@@ -220,8 +220,8 @@ final class EncryptionController {
     }
 
     /**
-     * Returns whether the data keys up to {@code lastEpoch} may be destroyed, because no stored row needs them. If some
-     * rows do, restarts re-encryption, unless any of them is outside the prefixes that it covers.
+     * Returns true if no stored row needs the data keys up to {@code lastEpoch}. Otherwise restarts re-encryption,
+     * unless such a row is outside the current and former prefixes, where re-encryption would skip it.
      */
     private boolean mayDestroy(EncryptionRules now, int lastEpoch, List<RewrittenRow> pending)
             throws KeyringChangeException, IOException, InterruptedException {
@@ -346,7 +346,7 @@ final class EncryptionController {
             if (plain == null) {
                 return rules.isExempt(view) ? null : encrypted(keyring);
             }
-            // Re-encrypt even a value that no longer has to be encrypted, or retiring its data key would lose it.
+            // Re-encrypt the value even if it is now exempt from encryption, or retiring its data key would lose it.
             view.read(plain, 0, plain.length);
             return encrypted(keyring);
         }

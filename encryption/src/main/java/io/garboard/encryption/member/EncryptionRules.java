@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Decides which values are secret, and encrypts and decrypts them, for one version of the replicated encryption state.
  * Values under a secret prefix must be encrypted, unless they predate encryption or are exempt as Kubernetes' own
- * ciphertext. Values under a former prefix may still be encrypted. Thread-safe and immutable, except that its keys can
- * be wiped.
+ * ciphertext. Values under a former prefix may still be encrypted. Thread-safe. The rules are immutable, but the keys
+ * that they use can be unwrapped or wiped at any time.
  */
 final class EncryptionRules {
 
@@ -39,7 +39,6 @@ final class EncryptionRules {
     private final ValueCipher cipher;
     private final EncryptionMetrics metrics;
 
-    /** Supplies the current encryption rules. */
     interface Source {
 
         /** Returns the rules for the state that this member has applied. Costs one volatile read. */
@@ -162,7 +161,7 @@ final class EncryptionRules {
         UnwrappedKeyring keyring = secret.match(key) ? keys.keyring() : null;
         if (keyring == null) {
             metrics.keyMissing();
-            // The reason is empty if the keyring is already unwrapped but these rules predate it.
+            // keys.reason() is empty if a keyring was created and unwrapped after these rules were built.
             String reason = keys.reason();
             throw new UnusableValueException(
                     EtcdError.KEYS_UNAVAILABLE,
@@ -207,8 +206,8 @@ final class EncryptionRules {
     }
 
     /**
-     * Returns the keyring that decrypts the row's value, or null if the value is not encrypted. A non-null result
-     * guarantees that the value has at least the minimum length of a ciphertext.
+     * Returns the keyring that decrypts the row's value, or null for permitted plaintext. Throws for other plaintext,
+     * or if no key is unwrapped. A non-null result guarantees the minimum length of a ciphertext.
      */
     @Nullable
     UnwrappedKeyring keyringOf(KeyValueRow row) throws UnusableValueException {
@@ -264,7 +263,7 @@ final class EncryptionRules {
 
     /**
      * Decrypts the row's value into {@code target}, which must have enough bytes remaining. The caller reports the
-     * total with {@link #countDecrypted}, because an atomic increment per row would stall until the copy completes.
+     * number of rows with {@link #countDecrypted}: an atomic increment per row would wait for each row's memory writes.
      */
     void decrypt(KeyValueRow row, UnwrappedKeyring keyring, Decryptor decryptor, ByteBuffer target)
             throws UnusableValueException {

@@ -23,7 +23,7 @@ import java.util.stream.Collectors;
 final class EpochAudit {
     private static final int ROWS_PER_VIEW = 2_000;
 
-    /** Whether any row still needs the audited data keys, in ascending severity. */
+    /** The result of an audit. The constants are in ascending order of severity. */
     enum Finding {
         UNUSED,
         /** Some rows need the data key, and another re-encryption would rewrite them. */
@@ -41,7 +41,10 @@ final class EpochAudit {
         this.cipher = cipher;
     }
 
-    /** Scans for rows encrypted with epochs up to {@code lastEpoch}, except those that {@code pending} replaces. */
+    /**
+     * Looks for rows that need an epoch up to {@code lastEpoch}. Skips the rows that {@code pending} replaces, and
+     * those after the re-encryption's end revision.
+     */
     Finding run(EncryptionRules rules, UnwrappedKeyring keyring, int lastEpoch, List<RewrittenRow> pending)
             throws IOException, InterruptedException {
         Set<ByteString> replaced =

@@ -168,11 +168,11 @@ final class GuardedTxn {
 
     /**
      * The decrypted values that a transaction depends on, as of one revision, and the guards that detect changes to
-     * them. Confined to one thread.
+     * them. Used by one thread at a time.
      *
-     * <p>Guards are as narrow as possible. A comparison of one key is guarded by the key's mod revision. A range
-     * comparison that held survives deletions unless all keys are deleted, so it is guarded by "no key in the range is
-     * newer" and by one of its keys. A range comparison that failed is guarded by a key that made it fail.
+     * <p>Guards are kept narrow. A comparison of one key is guarded by the key's mod revision. A range comparison that
+     * a key failed is guarded by that key. Any other is guarded by "no key in the range is newer", and by one of its
+     * keys, if it has any: deletions change the result only if they empty the range.
      */
     private static final class StoredValues {
 

@@ -49,7 +49,7 @@ final class KeyServiceChange {
         return !isDone;
     }
 
-    /** Returns why members might fail to unwrap with the current key service. An unreachable member is a reason. */
+    /** Returns the reasons not to switch to the current key service yet, such as a member that does not respond. */
     List<String> obstacles() throws InterruptedException {
         List<MemberResponse> members = peers.ask();
         List<String> obstacles = new ArrayList<>();
@@ -73,7 +73,7 @@ final class KeyServiceChange {
             List<String> obstacles = obstacles();
             return obstacles.isEmpty() ? List.of("the leader has not rewrapped the keyring yet") : obstacles;
         }
-        // Other members may already be configured with yet another key service.
+        // The keyring has moved, but other members may already be configured with a different key service.
         return otherKeys(peers.ask().stream()
                 .filter(member -> member.response() != null
                         && !member.response().getProbe().isEmpty())
@@ -98,8 +98,8 @@ final class KeyServiceChange {
     }
 
     /**
-     * Throws if wrapping with the current key service could lock a member out. The check is skipped if the previous key
-     * is lost, since no member can unwrap the old keyring then.
+     * Throws if a key service change is pending and wrapping with the new service could lock a member out. The check is
+     * skipped if the previous key is lost, since no member can unwrap the old keyring then.
      */
     void checkMayWrap(Keyring keyring) throws KeyringChangeException, InterruptedException {
         List<String> obstacles = isPending(keyring) && !editor.isKeyLost(keyring) ? obstacles() : List.of();

@@ -136,7 +136,7 @@ public final class KeyringAdminService {
         return new KeyringChangeException("the member is shutting down");
     }
 
-    /** Makes the configured prefixes the only encrypted ones, and creates the keyring if there is none. */
+    /** Makes the configured prefixes the only encrypted ones. Creates a keyring if there is no readable one. */
     void adoptSettings(EncryptionState state) throws KeyServiceException, KeyringChangeException, InterruptedException {
         Keyring present = MemberEncryption.keyringOf(state);
         Keyring keyring = present == null ? editor.create() : present;

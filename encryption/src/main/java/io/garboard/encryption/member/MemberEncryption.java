@@ -213,7 +213,7 @@ public final class MemberEncryption implements EncryptionRules.Source, AutoClose
     }
 
     /**
-     * Whether encryption lets the member report ready: there is no keyring, its active data key has been unwrapped at
+     * Whether encryption lets the member report ready: there is no keyring, an active data key has been unwrapped at
      * least once, or the key service is down. An outage counts as ready, because the key service may need this cluster
      * to start. A wrong key or a missing configuration is not an outage.
      */
@@ -221,12 +221,12 @@ public final class MemberEncryption implements EncryptionRules.Source, AutoClose
         return hasOpenedKeyring() || (unwrapper != null && unwrapper.isOutage());
     }
 
-    /** Whether the keyring has been unwrapped at least once. Also true if there is no keyring. */
+    /** Whether this process has ever unwrapped an active data key. Also true if there is no keyring. */
     public boolean hasOpenedKeyring() {
         return unwrapper == null ? core.state().getKeyring().isEmpty() : !unwrapper.hasNeverUnwrapped();
     }
 
-    /** Describes any problem with the encryption keys, for {@code /readyz}; empty if there is none. */
+    /** Describes missing keys or a key service outage, for {@code /readyz}; empty if it finds no problem. */
     public String keyProblem() {
         EncryptionState state = current().state();
         if (state.getSecretPrefixesCount() + state.getFormerPrefixesCount() == 0) {

@@ -85,9 +85,9 @@ final class PeerEncryptionPoll {
     }
 
     /**
-     * Returns the responding members whose encryption settings differ from this member's, or that have none. Once set,
-     * the cluster's encrypted prefixes change only if this list is empty; otherwise every leader change could change
-     * them. So in a rolling update the old prefixes stay in effect until the last member has the new ones.
+     * Returns the responding members with other prefixes, another {@code passKubernetes}, or no settings. Once set, the
+     * cluster's encrypted prefixes change only if this list is empty; otherwise every leader change could change them.
+     * So in a rolling update the old prefixes stay in effect until all responding members have the new ones.
      */
     List<String> dissenters(List<MemberResponse> responses) {
         return responses.stream()

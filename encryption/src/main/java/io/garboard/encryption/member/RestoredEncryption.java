@@ -12,8 +12,8 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Computes the encryption state for a restore from several backup files, without needing a key. Re-encryption rewrites
- * rows without a new revision, so later files omit the rewrite, and each row is restored as its own file encrypted it.
+ * Computes the encryption state for a restore from several backup files, without needing a key. Incremental backups
+ * omit re-encrypted rows, which get no new revision, so each row stays encrypted as it was when backed up.
  */
 public final class RestoredEncryption {
     private RestoredEncryption() {}
@@ -54,7 +54,7 @@ public final class RestoredEncryption {
         return merged.build();
     }
 
-    /** Returns the newest keyring, with the retired data keys restored from the last state that still had each. */
+    /** Returns the newest keyring, with its retired data keys brought back from earlier states that have them. */
     private static Keyring mergeKeyrings(List<EncryptionState> states) throws IOException {
         Keyring newest = parse(states.get(states.size() - 1));
         Map<Integer, Keyring.Epoch> epochs = new TreeMap<>();
@@ -72,13 +72,13 @@ public final class RestoredEncryption {
         return new Keyring(newest.id(), newest.generation() + 1, newest.activeEpoch(), List.copyOf(epochs.values()));
     }
 
-    /** Returns the id of the state's keyring; empty if it has none. */
+    /** Returns the id of the state's keyring; empty if it has none, or if the keyring cannot be parsed. */
     public static String keyringId(EncryptionState state) {
         Keyring keyring = MemberEncryption.keyringOf(state);
         return keyring == null ? "" : keyring.id().toString();
     }
 
-    /** Returns the oldest epoch that stored values may be encrypted with, or 0 if nothing is encrypted. */
+    /** Returns the oldest epoch that stored values may be encrypted with, or 0 if there is no readable keyring. */
     public static int oldestEpoch(EncryptionState state) {
         Keyring keyring = MemberEncryption.keyringOf(state);
         return keyring == null ? 0 : keyring.inUse().get(0).number();

@@ -25,7 +25,7 @@ public final class StateDecryption {
     }
 
     /**
-     * Unwraps the keyring of a saved encryption state.
+     * Unwraps the keyring of a saved encryption state. Without a readable keyring, rows are returned unchanged.
      *
      * @param keys accesses the key service that wrapped the keyring
      * @throws IOException if an epoch cannot be unwrapped

@@ -94,7 +94,7 @@ final class KeyStoreKeyService implements KeyEncryptionService {
             try {
                 return wrapping().unwrap(key, wrapped.bytes(), context);
             } catch (GeneralSecurityException | ProviderException e) {
-                // Tokens report corrupt input with various exceptions. The token works, since it just listed its keys.
+                // Tokens report bad input with various exceptions. This one just returned the key, so blame the input.
                 throw new KeyServiceException(
                         WRONG_KEY,
                         "key " + wrapped.keyId() + " of " + opener.name()

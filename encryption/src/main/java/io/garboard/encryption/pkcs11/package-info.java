@@ -1,4 +1,4 @@
-/** {@code pkcs11}: AES keys in a Java keystore, be it a PKCS#11 token (an HSM) or a PKCS#12 file. */
+/** The {@code pkcs11} key service, which uses AES keys in a PKCS#11 token (an HSM) or in a PKCS#12 file. */
 @NullMarked
 package io.garboard.encryption.pkcs11;
 

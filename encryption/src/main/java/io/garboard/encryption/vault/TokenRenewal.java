@@ -13,7 +13,7 @@ import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Renews the Vault token at half its TTL, whether or not the key service is in use. Thread-safe. */
+/** Renews the Vault token at half its TTL, and at least hourly, even while the key service is idle. Thread-safe. */
 final class TokenRenewal implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(TokenRenewal.class);
@@ -47,7 +47,7 @@ final class TokenRenewal implements AutoCloseable {
     }
 
     private void poll() {
-        // The first request starts the HTTP client's thread, whose failure must not halt the process.
+        // The HTTP client's thread may start here and inherit this setting. Its failure must not halt the process.
         Supervisor.setEssential(false);
         try {
             renewIfDue();

@@ -15,7 +15,7 @@ import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
 
-/** JSON helpers for Vault's transit API. Secrets are Base64-coded between byte arrays, never through a String. */
+/** JSON helpers for Vault's API. Key material is Base64-coded between byte arrays, never through a String. */
 final class VaultJson {
 
     private static final ObjectMapper MAPPER = new ObjectMapper();

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Wraps secrets with a Vault transit key. The wrapped form is Vault's ciphertext, {@code vault:vN:…}, and the key id is
  * {@code MOUNT/KEY/vN}. {@link ContextBinding} binds the context for every key type; for a derived key it is also sent
- * as Vault's context. Vault does the rewrap, and with a derived key the secret does not leave Vault meanwhile.
+ * as Vault's context. Rewrapping happens inside Vault, but fetches the secret first unless the key is derived.
  */
 final class VaultKeyService implements KeyEncryptionService {
 

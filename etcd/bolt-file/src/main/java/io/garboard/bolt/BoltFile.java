@@ -100,7 +100,7 @@ public final class BoltFile implements Closeable {
     /**
      * Reads all rows of a bucket. A missing bucket has no rows.
      *
-     * @throws BoltFormatException if a page is corrupt; earlier rows have already been delivered
+     * @throws BoltFormatException for a malformed page or a nested bucket; earlier rows have already been delivered
      */
     public void read(String bucket, Rows rows) throws IOException {
         BucketRoot root = buckets.get(bucket);

@@ -16,7 +16,7 @@ public final class BoltSieve implements BoltSource {
 
     private final Storage storage;
 
-    /** For each page, its position in the storage plus 1; 0 if it was dropped. */
+    /** For each page, its page index in the storage plus 1; 0 if it was dropped. */
     private final int[] slots;
 
     private int kept;

@@ -19,7 +19,7 @@ import java.util.List;
  */
 public final class BoltWriter {
 
-    /** The page size of etcd's own files on Linux. */
+    /** The page size of etcd's own files on x86-64 Linux. */
     public static final int PAGE_BYTES = 4096;
 
     private static final long FIRST_PAGE = 2;

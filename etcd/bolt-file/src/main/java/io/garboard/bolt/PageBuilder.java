@@ -46,8 +46,8 @@ final class PageBuilder {
 
     /**
      * Whether another entry should go on this page, including its overflow pages. As in bbolt, a leaf takes a second
-     * row even if it must grow, since a single row of just over 4 KiB would leave half of its two pages empty. A huge
-     * first row is exempt: it wastes little space alone, and readers then need less memory.
+     * row even if it must grow, since a single row of just over 4 KiB would leave half of its two pages empty. The page
+     * does not grow after a huge first row: alone it wastes little space, and readers need less memory.
      */
     boolean accepts(int keyLength, int valueBytes) {
         return count == 0

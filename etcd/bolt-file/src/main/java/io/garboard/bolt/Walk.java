@@ -8,8 +8,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One in-order traversal of a B+tree. Keys must ascend across all pages, including branches, so no page with keys can
- * be visited twice, and a cycle in a corrupt file is detected.
+ * One in-order traversal of a B+tree. Keys must ascend across all pages, including branches, and the depth is limited,
+ * so a cycle in a corrupt file is detected.
  */
 final class Walk {
 

@@ -39,8 +39,8 @@ public final class CommaLists {
     }
 
     /**
-     * Parses {@code key=value} items. A value that contains commas must be in double quotes, with its own quotes
-     * doubled. Quotes around any other value are part of the value.
+     * Parses {@code key=value} items, and drops exact duplicates. A value that contains commas must be in double
+     * quotes, with its own quotes doubled. Quotes around any other value are part of the value.
      */
     public static List<String> parseAssignments(String text) {
         List<String> items = new ArrayList<>();

@@ -31,7 +31,7 @@ public final class ErrorText {
         }
         String text = Objects.requireNonNullElse(
                 failure.getMessage(), failure instanceof EOFException ? "unexpected end of file" : "no details");
-        // Many messages embed a cause's toString(), in which only the class name says what went wrong.
+        // A message may embed a cause's toString(), whose class name is the only explanation. Put that into words.
         for (Throwable cause = failure.getCause(); cause != null; cause = cause.getCause()) {
             text = text.replace(cause.toString(), describe(cause));
         }

@@ -42,7 +42,7 @@ public record ListenUrl(Scheme scheme, String host, int port, String path) {
     /**
      * Parses a URL as etcd does. {@code unix://name} and {@code unix://dir/name} are relative to the working directory.
      *
-     * @throws IllegalArgumentException if the URL is invalid, with etcd's error message
+     * @throws IllegalArgumentException if the URL is invalid, with etcd's error message where etcd has one
      */
     public static ListenUrl parse(String given) {
         String text = given.strip();
@@ -107,7 +107,6 @@ public record ListenUrl(Scheme scheme, String host, int port, String path) {
         return new ListenUrl(scheme, host, Integer.parseInt(port), "");
     }
 
-    /** Returns this URL with another port, such as the one that the system chose. */
     public ListenUrl withPort(int actualPort) {
         return new ListenUrl(scheme, host, actualPort, path);
     }
@@ -130,7 +129,7 @@ public record ListenUrl(Scheme scheme, String host, int port, String path) {
         }
     }
 
-    /** Whether the host is empty, which means all addresses. That is valid for listening, not for advertising. */
+    /** Whether a TCP URL has no host, which means all addresses. That is valid for listening, not for advertising. */
     public boolean isHostMissing() {
         return !scheme.isUnix() && host.isEmpty();
     }

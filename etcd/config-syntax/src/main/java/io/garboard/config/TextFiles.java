@@ -18,7 +18,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
-/** Reads text files as editors and shells save them: UTF-8, or whatever a byte order mark (BOM) announces. */
+/** Reads text files as editors and shells save them: UTF-8, or UTF-16 with a byte order mark (BOM). */
 public final class TextFiles {
 
     private TextFiles() {}
@@ -26,7 +26,7 @@ public final class TextFiles {
     /**
      * Returns the file's content without its byte order mark.
      *
-     * @throws IOException with the cause and a remedy as its message, for the caller to append to the file's name
+     * @throws IOException if it cannot be read; for common causes the message gives a remedy, but not the file's name
      */
     public static String read(Path file) throws IOException {
         try {

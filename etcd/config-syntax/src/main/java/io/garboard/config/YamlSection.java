@@ -51,7 +51,6 @@ public final class YamlSection {
         return new YamlSection(file, "the configuration", root);
     }
 
-    /** Wraps the mapping {@code node}, which error messages refer to as {@code name}. */
     private YamlSection(String file, String name, Node node) throws InvalidConfigException {
         this.file = file;
         this.name = name;
@@ -109,8 +108,9 @@ public final class YamlSection {
         if (value == null) {
             return fallback;
         }
-        // Accept a scalar only if it is one path, or comma-separated items without spaces. A word such as "default"
-        // would be taken for a key prefix to encrypt, and a certificate name with spaces may itself contain a comma.
+        // A scalar counts as a list only if it is one path, or several items without inner spaces. Otherwise a word
+        // such as "default" would become a key prefix to encrypt, or a certificate name would be split at its own
+        // comma.
         if (value instanceof ScalarNode scalar
                 && scalar.getValue().strip().matches("/[^\\s,]*|[^\\s,]+(\\s*,\\s*[^\\s,]+)++")) {
             try {

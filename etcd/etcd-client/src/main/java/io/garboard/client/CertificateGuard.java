@@ -44,7 +44,8 @@ final class CertificateGuard {
         if (client == null || certificateName.isEmpty() || certificateName.equals(client) || hasToken) {
             return opening;
         }
-        // Only an older etcd gets the gateway header: etcd logs a warning each time, and earlier Garboards ignore it.
+        // An older etcd rejects any token, so it gets the gateway header. Otherwise the token is better: etcd logs a
+        // warning for each such header, and earlier Garboard releases ignore the header.
         return rejectsAnyToken ? opening.guarded(null, true) : opening.guarded(PLACEHOLDER_TOKEN, false);
     }
 

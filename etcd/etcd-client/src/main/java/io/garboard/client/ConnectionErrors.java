@@ -14,7 +14,7 @@ final class ConnectionErrors {
 
     private ConnectionErrors() {}
 
-    /** Describes a failure. Omits the TLS advice if the request was sent, since the handshakes then succeeded. */
+    /** Describes a failure. If the request was sent, the handshakes succeeded, so a close is not blamed on TLS. */
     static String describe(Status failure, boolean sent) {
         String text = describe(failure);
         return sent && text.equals(CLOSED) ? "the connection was lost; check the server's log and retry" : text;

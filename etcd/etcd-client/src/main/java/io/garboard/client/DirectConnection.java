@@ -302,7 +302,7 @@ final class DirectConnection implements UpstreamConnection {
         resizeWindow(stream, STREAM_WINDOW_BYTES - WATCH_WINDOW_BYTES);
     }
 
-    /** Lets the server send so many bytes beyond the stream's window. Later updates refill only the window. */
+    /** Lets the server send {@code bytes} more on the stream, once. The window then returns to its former size. */
     void widenOnce(int stream, int bytes) {
         resizeWindow(stream, bytes);
         resizeWindow(stream, -bytes);
@@ -456,7 +456,7 @@ final class DirectConnection implements UpstreamConnection {
                     errorCode == Http2Error.REFUSED_STREAM.code());
         }
 
-        /** Ends the calls that the server never processed as safe to retry, before Netty closes their streams. */
+        /** Ends unprocessed calls, and marks them as safe to retry, before Netty closes their streams. */
         @Override
         public void onGoAwayReceived(int lastStreamId, long errorCode, ByteBuf debugData) {
             closed = true;

@@ -16,8 +16,8 @@ import java.util.Objects;
 import java.util.Queue;
 
 /**
- * Batches single-key reads. Reads that arrive while others are in flight are queued and sent as one transaction, which
- * costs etcd far less than separate requests. A read is not delayed if none is in flight.
+ * Batches single-key reads. A read is sent at once, unless {@link #IN_FLIGHT_MAX} requests are in flight. Then it is
+ * queued, and a user's consecutive reads go in one transaction, which costs etcd far less than separate requests.
  *
  * <p>Each event loop batches its own reads. Reads from other threads are not batched.
  */
@@ -26,7 +26,7 @@ final class GatheredReads {
     /** The most reads in one transaction, halved whenever etcd reports too many operations (by default, over 128). */
     private volatile int groupMax = 100;
 
-    /** The most batches in flight per event loop. With two, one is assembled while the upstream reads the other. */
+    /** The most batches or single reads in flight per event loop. With two, the upstream need not wait for the next. */
     private static final int IN_FLIGHT_MAX = 2;
 
     private final UpstreamKv kv;

@@ -14,7 +14,6 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** A call on a {@link GrpcConnection}. */
 final class GrpcCall extends ClientCall.Listener<byte[]> implements UpstreamCall {
 
     private static final Metadata.Key<String> TOKEN = Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
@@ -126,7 +125,7 @@ final class GrpcCall extends ClientCall.Listener<byte[]> implements UpstreamCall
 
     @Override
     public void onMessage(byte[] message) {
-        // grpc-java does not signal readiness for calls with one request.
+        // grpc-java never calls onReady for a call with a single request, so report the call as opened here.
         onReady();
         if (!ended) {
             listener.message(message);

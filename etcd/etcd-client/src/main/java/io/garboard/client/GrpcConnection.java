@@ -25,7 +25,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** An upstream connection implemented by a grpc-java channel. */
 final class GrpcConnection implements UpstreamConnection {
 
     private final EventLoop loop;

@@ -37,7 +37,7 @@ public final class MemberClient implements AutoCloseable {
     /**
      * Creates a client without connecting.
      *
-     * @param timeout the timeout of each call; zero for none
+     * @param timeout the timeout of each call, except those made through {@link #services()}; zero for none
      * @throws IOException if a TLS file cannot be used
      */
     public MemberClient(UpstreamConfig config, Duration timeout) throws IOException {
@@ -87,7 +87,7 @@ public final class MemberClient implements AutoCloseable {
     }
 
     /**
-     * Returns the cluster's etcd services, after waiting for a member to respond. They are closed with this client.
+     * Returns the cluster's etcd services, which close with this client. Only the first call waits for a response.
      *
      * @throws IOException if no member responds in time
      */

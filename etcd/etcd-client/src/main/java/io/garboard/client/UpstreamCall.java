@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 
 /** One gRPC call. Confined to its connection's event loop, except for {@link #execute}. */
 interface UpstreamCall {
-    /** Receives a call's responses and its end. Called on the event loop, and never after {@link #ended}. */
+    /** Receives the responses of a call and then its end, on the event loop unless a login for the call times out. */
     interface Listener {
         /** Receives one response message. The listener takes ownership of the array. */
         void message(byte[] message);

@@ -16,7 +16,7 @@ interface UpstreamConnection {
     /** The HTTP/2 receive window per stream, which bounds the responses that a slow reader leaves in memory. */
     int STREAM_WINDOW_BYTES = 1 << 20;
 
-    /** The HTTP/2 receive window of a client's watch stream. Hundreds of them fit into the {@link WatchBudget}. */
+    /** The receive window of a client's watch on a {@link DirectConnection}. Hundreds fit into the watch budget. */
     int WATCH_WINDOW_BYTES = (int) Math.min(STREAM_WINDOW_BYTES, HeapShare.usableBytes() / 2048);
 
     /** How long open calls may continue after a GOAWAY. A limit is needed because watches never end. */
@@ -56,7 +56,6 @@ interface UpstreamConnection {
             this(method, token, own, timeoutNanos, request, last, null, false);
         }
 
-        /** Returns a copy with the token and the gateway flag that {@link CertificateGuard} has chosen. */
         Opening guarded(@Nullable String otherToken, boolean marked) {
             return new Opening(method, otherToken, own, timeoutNanos, request, last, client, marked);
         }
@@ -76,7 +75,7 @@ interface UpstreamConnection {
     /** Whether the server's stream limit is reached. A further call would wait behind watches that never end. */
     boolean isFull();
 
-    /** Starts a call. {@code opened} receives it once the request is being sent, before any response. */
+    /** Starts a call. {@code opened} receives it before the first response, but may not run if there is none. */
     void call(Opening opening, UpstreamCall.Listener listener, Consumer<UpstreamCall> opened);
 
     /** Fails all client-streaming calls, such as watches, with UNAVAILABLE. Other calls continue. */

@@ -22,7 +22,8 @@ record UpstreamFailure(EtcdError error, String text) {
             BY_TEXT.putIfAbsent(error.text(), error);
             BY_CODE.putIfAbsent(error.code().number(), error);
         }
-        // Set the fallbacks for unknown error texts. After "no leader", etcd's client would not resume a watch.
+        // Choose the error that stands for an unknown text with each of these codes. For UNAVAILABLE that would
+        // otherwise be "no leader", after which etcd's client does not resume a watch.
         BY_CODE.put(EtcdError.STOPPED.code().number(), EtcdError.STOPPED);
         BY_CODE.put(EtcdError.TOO_MANY_REQUESTS.code().number(), EtcdError.TOO_MANY_REQUESTS);
     }

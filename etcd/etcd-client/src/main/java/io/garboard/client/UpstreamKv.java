@@ -41,7 +41,7 @@ final class UpstreamKv implements KvService {
     private static final EtcdMethod<CompactionRequest, CompactionResponse> COMPACT =
             EtcdMethod.changes(KVGrpc.getCompactMethod(), CompactionResponse.parser());
 
-    /** The most concurrent list requests. Each holds its first megabyte and a few copies of one row in memory. */
+    /** The limit on concurrent list requests. Each holds its first megabyte and a few copies of one row in memory. */
     private static final int LISTS_MAX = (int) Math.max(2, HeapShare.usableBytes() / (12 << 20));
 
     private final RangeTurns turns = new RangeTurns(LISTS_MAX);
@@ -66,7 +66,7 @@ final class UpstreamKv implements KvService {
         }
     }
 
-    /** Reads a range. The buffer is filled on an event loop: the caller's, if it is on one. */
+    /** Reads a range. If the buffer is used, it is filled on an event loop: the caller's, if it is on one. */
     @Override
     public void range(
             RequestContext context,

@@ -53,7 +53,7 @@ final class UpstreamMonitor implements AutoCloseable {
     private final ClusterRoute route;
     private final MemberThreads threads;
     private volatile Poller poller = Poller.NONE;
-    // Confined to the polling thread.
+    // Only the polling thread writes these fields. Other threads read only the volatile ones.
     private UpstreamEndpoints endpoints;
     private int[] timeouts;
     private volatile @Nullable StatusResponse last;
@@ -84,7 +84,10 @@ final class UpstreamMonitor implements AutoCloseable {
         });
     }
 
-    /** Selects an endpoint, preferring voters with a leader, then the current one. Returns false if none responds. */
+    /**
+     * Selects an endpoint, preferring voters with a leader, then the current one. Returns whether any responded, or the
+     * previous result if the current endpoint has timed out for the first time.
+     */
     private boolean pollEndpoints() throws InterruptedException {
         if (endpoints != route.inUse()) {
             endpoints = route.inUse();
@@ -177,7 +180,7 @@ final class UpstreamMonitor implements AutoCloseable {
         wasUnreachable = !responded;
     }
 
-    /** Whether the upstream responded to the latest poll and reported a leader. */
+    /** Whether the upstream counts as reachable, and its last known status names a leader. */
     boolean hasLeader() {
         return reachable && status().getLeader() != 0;
     }

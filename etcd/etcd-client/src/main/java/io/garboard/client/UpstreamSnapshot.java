@@ -10,7 +10,6 @@ import io.garboard.etcd.rpc.SnapshotResponse;
 import io.grpc.Status;
 import org.jspecify.annotations.Nullable;
 
-/** Streams a snapshot from the upstream to one client. */
 final class UpstreamSnapshot implements SnapshotStream {
 
     private static final EtcdMethod<SnapshotRequest, SnapshotResponse> SNAPSHOT =

@@ -209,7 +209,7 @@ final class UpstreamStream implements UpstreamCall.Listener {
         } else if (needsTurn && drained) {
             needsTurn = !budget.tryBeginTurn(arrivingBytes);
         } else if (needsTurn) {
-            // Ask for another poll before admitting the large response: only that shows the client still reads.
+            // Admit the large response only at the next poll, which proves that the client is still reading.
             onReady.run();
         }
         drained = polled == null;

@@ -49,7 +49,6 @@ final class WatchBudget {
         }
     }
 
-    /** Tracks the memory that one watch stream holds. */
     final class Account {
         private final Caller caller;
         private final Runnable retry;
@@ -79,7 +78,7 @@ final class WatchBudget {
                 }
 
                 while (totalBytes > maxBytes) {
-                    // The client of a dominant stream must not resume, since it would meet the same revision again.
+                    // A stream with over half of the budget gets a final error: resuming would fetch the same data.
                     holders.stream()
                             .filter(holder -> holder.bytes > maxBytes / 2)
                             .findFirst()
@@ -118,7 +117,7 @@ final class WatchBudget {
                 if (closed) {
                     return false;
                 }
-                // The response's own size is ignored, or smaller ones could overtake it for ever.
+                // Ignore this response's own size, or smaller responses could keep a large one waiting forever.
                 if (turns.containsKey(caller) || arrivingBytes > maxBytes / 6) {
                     waiting.add(this);
                     return false;

@@ -18,7 +18,7 @@ import java.util.regex.Pattern;
 /**
  * A full backup or a change file, as described by its name in the backup store.
  *
- * @param time when the file was saved, to the second
+ * @param time when the file's state was captured, to the second
  * @param revision the last revision in the file
  * @param after the revision that its changes follow; 0 for a full backup
  * @param label a label for operators; {@link TimelineLink}s decide which files belong together

@@ -34,7 +34,7 @@ public final class BackupListing {
         }
     }
 
-    /** Reports the restorable ranges, oldest lineage first. Warns if a gap prevents restoring the newest state. */
+    /** Reports the restorable ranges, oldest lineage first. Warns if a gap cuts off a current lineage's end. */
     public static void list(
             BackupStore store,
             Catalog catalog,

@@ -150,7 +150,7 @@ public final class BackupTask implements AutoCloseable {
                 : PendingChanges.State.SETTLED;
     }
 
-    /** Returns the last revision that the backups can restore; 0 if this member is not their writer. Thread-safe. */
+    /** Returns the last revision that the newest backups restore; 0 unless this member writes them. Thread-safe. */
     public long savedRevision() {
         return timeline().map(timeline -> timeline.saved().revision()).orElse(0L);
     }
@@ -164,8 +164,8 @@ public final class BackupTask implements AutoCloseable {
     }
 
     /**
-     * Schedules a check that this member's store has the writer's {@link #savedFull}. Returns the file name that the
-     * last check found missing, if any. Thread-safe.
+     * Schedules a check that this member's store has the named file, which is the backup writer's newest full backup.
+     * Returns the name that the last check found missing, if any; always empty on the writer itself. Thread-safe.
      */
     public Optional<String> checkSharedStore(String writersFull) {
         sharing.expect(writersFull);
@@ -177,7 +177,7 @@ public final class BackupTask implements AutoCloseable {
         return Optional.ofNullable(spool.timeline());
     }
 
-    /** Lists this cluster's backups on any member, at least back to the last tested full backup. Thread-safe. */
+    /** Lists this cluster's backups, at least back to the last tested full one if self-tests are on. Thread-safe. */
     public StoredLineage lineage() throws IOException, InterruptedException {
         List<BackupTimeline> own = member.service().canMark() ? member.ownTimelines() : List.of();
         Catalog catalog = RecentBackups.list(

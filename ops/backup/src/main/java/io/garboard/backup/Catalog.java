@@ -234,7 +234,7 @@ public record Catalog(List<BackupFile> files, List<Proof> proofs, List<TimelineL
     }
 
     /**
-     * Returns the lineage that contains a timeline. The id may be an old one: each leader change starts a new timeline.
+     * Returns the lineage that contains a timeline. The id may be an old one: each new backup writer starts a timeline.
      *
      * @throws IOException if the store has no such timeline, or several lineages continue it
      */

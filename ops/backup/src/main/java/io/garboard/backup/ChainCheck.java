@@ -8,7 +8,7 @@ import io.garboard.core.command.BackupTimeline;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** Checks that the content of each file in a backup chain matches its name, and descends from the previous file. */
+/** Checks each file of a backup chain against its name and the previous file, as far as its format allows. */
 final class ChainCheck {
     private @Nullable BackupFile parent;
     private ByteString parentSha256 = ByteString.EMPTY;
@@ -37,7 +37,7 @@ final class ChainCheck {
                 if (!from.isFull() && timeline.getChangeIndex() == from.index()) {
                     return timeline.getChangeSha256().equals(parentSha256);
                 }
-                // Full backups run concurrently with change capture, so the next change file may not list one yet.
+                // A change file may not record the preceding full backup yet, since both run concurrently.
                 return from.index() <= timeline.getIndex()
                         || (from.isFull() && from.timeline().equals(file.timeline()));
             }

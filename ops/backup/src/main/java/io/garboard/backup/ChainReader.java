@@ -109,7 +109,7 @@ public final class ChainReader {
         }
     }
 
-    /** Returns the compaction revision of the last change file that is restored completely; 0 if there is none. */
+    /** Returns the compacted revision in the last change file that is restored completely; 0 if there is none. */
     private long lastCompaction(RestorePlan plan) throws IOException {
         BackupFile last = StoredLineage.end(plan.chain().stream()
                 .filter(file -> file.isFull() || file.revision() <= plan.revision())
@@ -144,7 +144,7 @@ public final class ChainReader {
     public TestRestore.Restored test(
             RestorePlan plan, StateMachineStorage backend, long compactRevision, Restore.Decryption decryption)
             throws IOException, StorageException {
-        // A compaction creates no revision, so the last file may include one that ran after the member's HashKV.
+        // Cap the compacted revision: the last file may include a compaction that ran after the member's HashKV.
         var unused = restore(plan, backend, 0, compactRevision, left -> {});
         EncryptionState.Builder keyring = EncryptionState.newBuilder();
         int hash = Restore.hashKv(

@@ -106,8 +106,8 @@ final class ChangeSpool {
     }
 
     /**
-     * Whether a change file is needed: the Raft index has advanced, and either the current state or a full backup taken
-     * since the last capture differs from that capture.
+     * Whether a change file is needed. The Raft index must have advanced since the last capture, and the data must have
+     * changed since then: either in the current state, or in a full backup that was taken in between.
      */
     synchronized boolean isChanged(Position from, long revision, SnapshotInfo info) {
         return info.index() > from.file().index()
@@ -180,7 +180,6 @@ final class ChangeSpool {
         }
     }
 
-    /** Returns the next file to upload, or null if the queue is empty. */
     synchronized @Nullable QueuedFile first() {
         return waiting.peekFirst();
     }

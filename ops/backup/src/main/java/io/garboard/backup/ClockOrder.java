@@ -32,8 +32,8 @@ final class ClockOrder {
     }
 
     /**
-     * Matches the files whose times must increase with the Raft index. That excludes a full backup that a change file
-     * covers: it is dated after a scan of all rows, during which later changes may have been saved.
+     * Matches the files whose times must increase with the Raft index. A full backup within a change file's index range
+     * is excluded: it gets its time after a scan of all rows, during which later changes may have been saved.
      */
     private static Predicate<BackupFile> sequential(StoredLineage lineage) {
         TreeMap<Long, BackupFile> changes = new TreeMap<>();
@@ -93,8 +93,8 @@ final class ClockOrder {
     }
 
     /**
-     * Describes the candidates for a restore to {@code time}: each file after which the clock passed that time or was
-     * set back, and the last file.
+     * Describes the candidates for a restore to {@code time}. These are the files dated up to that time after which the
+     * clock passed it, the clock was set back, or the lineage ends.
      */
     private static List<String> choices(StoredLineage lineage, Instant time) {
         List<String> choices = new ArrayList<>();
@@ -126,8 +126,8 @@ final class ClockOrder {
     }
 
     /**
-     * Returns the time that retention uses for each file. A file that is dated in the future, or before an earlier
-     * file, gets the time of the next correctly ordered file, or else {@code now}.
+     * Returns the time that retention uses for each file. A file that is dated in the future, or more than
+     * {@link #SKEW} before an earlier file, gets the time of the next correctly ordered file, or else {@code now}.
      */
     static Map<BackupFile, Instant> latestTimes(StoredLineage lineage, Instant now) {
         Predicate<BackupFile> sequential = sequential(lineage);
@@ -150,9 +150,9 @@ final class ClockOrder {
     }
 
     /**
-     * Returns how far the clock may have jumped ahead recently, so that retention can be extended by as much. Any
-     * interval between full backups that exceeds twice {@code fullEvery} is treated as {@code fullEvery} plus a jump.
-     * Only intervals that end within the extended retention window {@code keep} count.
+     * Returns how far the clock may have jumped ahead recently, so that retention can be extended by as much. A period
+     * without a full backup that exceeds twice {@code fullEvery} is treated as {@code fullEvery} plus a jump. The
+     * search goes back by {@code keep}, plus the jumps found so far.
      */
     static Duration recentJumps(Catalog catalog, Instant now, Duration fullEvery, Duration keep) {
         List<Instant> times = Stream.concat(

@@ -91,7 +91,7 @@ public final class EncryptedStore implements BackupStore {
         }
     }
 
-    /** A file's data key, and the provider that has wrapped it. */
+    /** A file's wrapped data key, and the key service provider that wrapped it. */
     record FileKey(String provider, WrappedKey wrapped) {}
 
     /** Whether previous key services are configured, and the current service cannot unwrap this key. */

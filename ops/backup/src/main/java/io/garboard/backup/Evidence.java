@@ -33,7 +33,7 @@ public final class Evidence {
         T run() throws IOException;
     }
 
-    /** Reads a file's decrypted bytes. May be called twice. Local failures must be an {@link OutageException}. */
+    /** Reads a file's decrypted bytes, maybe twice. Local failures must throw OutageException or NoSpaceException. */
     @FunctionalInterface
     interface Reader<T> {
         T read(InputStream content) throws IOException;

@@ -28,7 +28,7 @@ final class Expiry {
     private final TimelineKeeper keeper;
     private final Interval interval = new Interval();
 
-    /** When uploads began to fail. Restarts after an hour without a failure, which may have been a clock jump. */
+    /** When uploads began to fail. Reset if failures are an hour apart, since the clock may have jumped. */
     private Instant failingSince = Instant.MIN;
 
     private final Interval sinceFailure = new Interval();
@@ -75,7 +75,7 @@ final class Expiry {
         }
         Duration extension = jumps(catalog, NEXT_TIMELINE, failingSince);
         if (!config.testEvery().isZero() && lineage.proofOf(newest).isEmpty()) {
-            // The newest full backup is untested. Extend the retention window over it, to keep the previous chain.
+            // Keep the previous chain until the newest full backup is tested, by extending the retention window.
             Duration age = Duration.between(newest.time(), now).plusSeconds(1);
             extension = Collections.max(
                     List.of(extension, age.minus(config.retention().all())));

@@ -16,10 +16,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Takes a full backup when one is due, and then applies retention. Confined to one thread, except where a method says
- * otherwise.
- */
+/** Takes a full backup when due, then applies retention. Confined to one thread, unless a method says otherwise. */
 final class FullBackup {
 
     private static final Logger LOG = LoggerFactory.getLogger(FullBackup.class);

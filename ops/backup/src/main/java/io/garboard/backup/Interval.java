@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
-/** Tracks when a periodic action is due. Setting the clock back makes it due at once. Not thread-safe. */
+/** Tracks when a periodic action is due. A clock set back to before the last run makes it due. Not thread-safe. */
 final class Interval {
 
     private @Nullable Instant begin;
@@ -18,7 +18,6 @@ final class Interval {
         begin = now;
     }
 
-    /** Ends the interval early, so that {@link #isOver} returns true. */
     void end() {
         begin = null;
     }

@@ -86,8 +86,8 @@ final class KeyCheck {
     }
 
     /**
-     * Returns the lineages to check. Unless {@code all} is set, a large store yields only its oldest files, whose keys
-     * are the first to be retired.
+     * Returns the lineages to check. Unless {@code all} is set, only the first page of the listing is used. It has the
+     * oldest files, whose keys are the first to be retired.
      */
     private List<StoredLineage> lineages(Timeline timeline, boolean all) throws IOException {
         BackupStore.Page oldest = store.listAfter("");

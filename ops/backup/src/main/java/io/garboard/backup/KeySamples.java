@@ -5,7 +5,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** Selects a sample of backup files that covers every data key, so that a key check need not open all files. */
+/** Samples backup files densely enough to cover each hourly data key, so that a key check need not open them all. */
 final class KeySamples {
     private static final int ALL_UP_TO = 200;
 

@@ -11,7 +11,7 @@ public record OtherLineage(String timeline, String description, String ownTimeli
         StoredLineage other = catalog.lineage(timeline);
         BackupFile end = other.last();
         Ancestry theirs = catalog.ancestry(timeline);
-        // A clone also has writes that this cluster lacks, but its backups overlap in time with this cluster's.
+        // Compare times too, to rule out a clone: it also has extra writes, but its backups overlap this cluster's.
         boolean isAhead = end.label().clusterId() == clusterId
                 && catalog.files().stream()
                         .filter(catalog.ancestry(own)::includes)

@@ -14,10 +14,10 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Condenses the listing of a backup store, so that its memory does not grow with every change file. Of the consecutive
- * change files in each half-hour period, it keeps the first and the last, and replaces the rest with a placeholder, the
- * {@linkplain BackupFile#isSpan span}. Chains, gaps and keys are the same as in the complete listing. To read or delete
- * a span's files, callers list its period again.
+ * Condenses the listing of a backup store to save memory. Of the consecutive change files in each half-hour period, it
+ * keeps the first and the last, and replaces the rest with a placeholder, the {@linkplain BackupFile#isSpan span}. The
+ * newest chain is not condensed. Chains, gaps and keys are the same as in the complete listing. To read or delete a
+ * span's files, callers list its period again.
  */
 final class Outline {
 

@@ -13,7 +13,7 @@ import java.util.function.BiPredicate;
 /** Finds a cluster's newest full backup and its change files, if possible without listing the older backups. */
 final class RecentBackups {
 
-    /** How much earlier than a full backup its change files can be dated, since it is dated after a long scan. */
+    /** A full backup is dated after a long scan, so the change files that follow it can be dated this much earlier. */
     static final Duration MARGIN = Duration.ofHours(1);
 
     private RecentBackups() {}
@@ -53,7 +53,7 @@ final class RecentBackups {
         return Catalog.outline(store);
     }
 
-    /** Lists from the oldest {@code known} file on. If one seems to be missing, lists the whole store to be sure. */
+    /** Lists the store from the oldest {@code known} file on, or the whole store if that misses a known file. */
     static Catalog from(BackupStore store, String timeline, List<BackupFile> known, Instant now) throws IOException {
         Instant since = known.stream()
                 .map(BackupFile::time)

@@ -15,7 +15,7 @@ import java.util.stream.Stream;
  * The backup files that a restore reads.
  *
  * @param revision the revision to restore; the chain's last file may go beyond it
- * @param replaced the newest file of each lineage that the restored cluster replaces
+ * @param replaced the newest file of the lineage that the restored cluster replaces; empty if that is not known
  */
 public record RestorePlan(
         RestoreTarget target,
@@ -25,10 +25,10 @@ public record RestorePlan(
         List<BackupFile> replaced,
         List<String> warnings) {
     /**
-     * Plans a restore. Fails rather than guess between lineages.
+     * Plans a restore. Fails rather than guess between clusters or lineages.
      *
      * @param candidates the lineages to search; the lineages that they replace are searched too
-     * @throws IOException if no lineage has the target, several have different states for it, or files are missing
+     * @throws IOException if no lineage has the target, the target is ambiguous, or files are missing
      */
     public static RestorePlan of(Catalog catalog, List<StoredLineage> candidates, RestoreTarget target)
             throws IOException {

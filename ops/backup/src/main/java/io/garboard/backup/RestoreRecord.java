@@ -40,8 +40,8 @@ public record RestoreRecord(long revision, String id) {
     }
 
     /**
-     * Returns the latest restore that has replaced the member's data, and whose cluster has saved a backup since; empty
-     * if there is none. All {@code records} must be above the member's revision.
+     * Returns the latest restore that has made the member's data obsolete, and whose cluster has saved a full backup
+     * since; empty if there is none. All {@code records} must be above the member's revision.
      */
     public static Optional<RestoreRecord> superseding(
             BackupStore store, SavedMember member, List<RestoreRecord> records)
@@ -51,7 +51,7 @@ public record RestoreRecord(long revision, String id) {
             return Optional.empty();
         }
         Catalog catalog = Catalog.outline(store);
-        // Data that an operator has restored, or whose lineage is still current, has not been superseded.
+        // The data is not superseded if a current lineage continues it, or if it has no timeline, as after a restore.
         boolean isCurrent = catalog.heads().stream().anyMatch(head -> timelines.stream()
                 .anyMatch(own -> catalog.continued(head.timeline()).includes(own.getId())));
         return records.stream()

@@ -13,7 +13,7 @@ public sealed interface RestoreTarget {
     /** Selects the files that restore this target. If some are missing, the IOException describes the gap. */
     RestorePlan plan(StoredLineage lineage) throws IOException;
 
-    /** The newest state that any backup file or self-test proof in the store refers to. */
+    /** The newest state that any backup file or self-test proof of the lineage refers to. */
     record Newest() implements RestoreTarget {
         @Override
         public boolean isIn(StoredLineage lineage) {

@@ -109,7 +109,7 @@ public record Retention(Duration all, Duration daily, Duration weekly, Duration 
         return kept;
     }
 
-    /** Returns the last full backup before the retention window and all later files, in Raft index order. */
+    /** Returns the files from the last full backup before the retention window on, or all files if there is none. */
     private List<BackupFile> window(StoredLineage lineage, Instant now) {
         Map<BackupFile, Instant> times = ClockOrder.latestTimes(lineage, now);
         return lineage.lastFull(full -> !times.getOrDefault(full, now).isAfter(now.minus(all)))

@@ -33,7 +33,7 @@ public record RevisionBump(long restored, long highest) {
 
     /**
      * Returns the bump for {@code --bump-revision auto}. The new revision is a multiple of the margin, so that members
-     * agree on it even if a few more files arrive between their restores.
+     * almost always agree on it, even if a few more files arrive between their restores.
      */
     public long auto() {
         return (highest / MARGIN + 2) * MARGIN - restored;

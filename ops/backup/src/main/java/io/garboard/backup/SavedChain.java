@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
 /** The backup writer's view of its newest full backup and later change files. Feeds the metrics. Thread-safe. */
 final class SavedChain {
     /**
-     * A new full backup is due when the change files exceed this multiple of the last one's size. This bounds the work
-     * of a restore, and such full backups add a quarter to the store's size.
+     * A new full backup is due when the change files exceed this multiple of their full backup's size. This bounds the
+     * work of a restore, and such full backups add a quarter to the store's size.
      */
     private static final int CHANGES_PER_FULL = 4;
     /** Change files below this total size restore in seconds, so they never trigger a full backup. */
@@ -53,7 +53,7 @@ final class SavedChain {
         }
     }
 
-    /** Keeps a full backup due until this one or a later one is stored, since change files may now depend on it. */
+    /** Requires this full backup, or a later one, to reach the store, since change files may now depend on it. */
     synchronized void expect(BackupFile full) {
         requiredFullIndex = full.index();
     }
@@ -169,12 +169,12 @@ final class SavedChain {
                         > chain.get(0).keys().reencryptions();
     }
 
-    /** The last revision that can be restored; 0 if none can. */
+    /** Returns the last revision that the newest chain can restore; 0 if it can restore none. */
     synchronized long revision() {
         return restorable().map(BackupFile::revision).orElse(0L);
     }
 
-    /** Returns the time up to which all writes can be restored; {@link Instant#EPOCH} if none can. */
+    /** Returns the time up to which the newest chain has all writes; {@link Instant#EPOCH} if it is unusable. */
     synchronized Instant time() {
         return restorable()
                 .map(end -> end.index() == newestIndex ? confirmed : end.time().minusSeconds(1))

@@ -48,7 +48,7 @@ public record SavedMember(BackupService service, long clusterId, Path newLineage
         }
     }
 
-    /** Returns the backup timelines that have captured a file since this cluster was created, oldest first. */
+    /** Returns the recorded timelines that captured a file since the last bootstrap or restore, oldest first. */
     List<BackupTimeline> ownTimelines() throws IOException, InterruptedException {
         return lineage().getTimelinesList().stream()
                 .filter(timeline -> !timeline.getRestored() && timeline.getIndex() > 0)
@@ -56,8 +56,8 @@ public record SavedMember(BackupService service, long clusterId, Path newLineage
     }
 
     /**
-     * Returns the most recently written current backup history that includes this member's last recorded backup; empty
-     * if there is none. Needs no quorum.
+     * Returns the lineage that continues from this member's last recorded backup, and has not been replaced. If there
+     * are several, returns the most recently written one. Needs no quorum.
      */
     public Optional<StoredLineage> continuationIn(BackupStore store) throws IOException, InterruptedException {
         List<BackupTimeline> own = ownTimelines();

@@ -9,7 +9,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
-/** Runs the calls of one store operation with a deadline, and reports a timeout as an IOException. Not thread-safe. */
+/** Runs the calls of one store operation, each with a timeout that is reported as an IOException. Not thread-safe. */
 final class StoreWorker implements Closeable {
 
     private final String failure;
@@ -18,7 +18,7 @@ final class StoreWorker implements Closeable {
     private volatile Closeable resource = () -> {};
     private boolean closed;
 
-    /** The first failure, which fails all later calls: continuing a partial chunk would skip or repeat bytes. */
+    /** The store's first IOException. It fails all later calls, which could otherwise skip or repeat bytes. */
     private @Nullable IOException failed;
 
     StoreWorker(TimedCalls calls, String storeType, String action, Duration timeout) throws IOException {
@@ -31,7 +31,7 @@ final class StoreWorker implements Closeable {
         }
     }
 
-    /** Opens a resource that is closed with this worker, even if it arrives after the deadline. A failure closes the worker. */
+    /** Opens a resource that is closed with this worker, even if it opens too late. A failure closes the worker. */
     <T extends Closeable> T open(Callable<T> open) throws IOException {
         try {
             return call(() -> {

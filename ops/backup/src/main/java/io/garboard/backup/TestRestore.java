@@ -112,7 +112,7 @@ public final class TestRestore {
         return schedule.provenTime();
     }
 
-    /** Returns how many tests have failed, by a hash mismatch or a failed restore. Thread-safe. */
+    /** Returns how many tests have failed, by a hash mismatch, a failed restore or missing backups. Thread-safe. */
     long failures() {
         return failures;
     }
@@ -173,7 +173,7 @@ public final class TestRestore {
         return RecentBackups.from(store, timeline.id(), known, clock.instant()).lineage(timeline.id());
     }
 
-    /** Starts a test by taking the member's hash. Returns null if no test is due. */
+    /** Starts a test by taking the member's hash. Returns null if none is due, or the store has no full backup. */
     private @Nullable Expected next(Timeline timeline, FullBackup.@Nullable Saved own, Instant now)
             throws IOException, InterruptedException {
         BackupFile full = list(timeline).lastFull(file -> true).orElse(null);

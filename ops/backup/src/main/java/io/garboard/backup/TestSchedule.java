@@ -25,7 +25,7 @@ final class TestSchedule {
     private volatile @Nullable Proven proven;
     private @Nullable Timeline loadedFor;
 
-    /** The newest full backup that needs no immediate test, because it or one with the same keys has passed. */
+    /** The newest full backup that has passed a self-test, or needs none yet because its keys are unchanged. */
     private @Nullable BackupFile covered;
 
     private long testedGaps;

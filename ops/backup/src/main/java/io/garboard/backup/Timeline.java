@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One member's uninterrupted period of writing backups. Its id is random, so it has a single writer even if the cluster
- * is cloned or restored. Each file is recorded in the replicated state by a {@link BackupMark} before its upload, and
- * the next writer continues only from files that its own state lists. Thread-safe.
+ * is cloned or restored. Unless it is {@link #UNMARKED}, a {@link BackupMark} records each file in the replicated state
+ * before its upload, and the next writer continues only from recorded files. Thread-safe.
  */
 final class Timeline {
     /** The id prefix of a timeline that is written while some member's release lacks {@link BackupMark}. */
@@ -47,7 +47,7 @@ final class Timeline {
         return saved;
     }
 
-    /** Whether a new timeline is needed: another member started one, or {@link BackupMark} became available. */
+    /** Whether a new timeline is needed: another member started one, or all members now support BackupMark. */
     boolean hasEnded() {
         return ended || (id.startsWith(UNMARKED) && member.service().canMark());
     }
@@ -70,7 +70,7 @@ final class Timeline {
                 BackupFile.Keys.of(state.info().encryption()));
     }
 
-    /** Whether this is still the cluster's latest timeline. If not, marks it as ended. */
+    /** Ends this timeline if a later one has started, unless it is {@link #UNMARKED}. Returns false once ended. */
     boolean isLatestIn(BackupLineage lineage) {
         if (!id.startsWith(UNMARKED) && !latest(lineage).equals(id)) {
             ended = true;

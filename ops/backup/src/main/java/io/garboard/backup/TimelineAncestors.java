@@ -36,7 +36,7 @@ final class TimelineAncestors {
         this.recorded = recorded;
     }
 
-    /** Starts a new backup timeline. If all members support it, replicates that, which ends the previous one. */
+    /** Starts a timeline. If all members support BackupMark, records it through Raft, which ends the previous one. */
     static TimelineAncestors start(SavedMember member, long randomId, Instant now)
             throws IOException, InterruptedException {
         boolean marked = member.service().canMark();
@@ -86,7 +86,7 @@ final class TimelineAncestors {
     }
 
     /**
-     * Writes the links that the store lacks, and returns the catalog with them.
+     * Writes the missing links to ancestors that have files in the store, and returns the catalog with those links.
      *
      * @param starting whether to link to the parent even if it has no files: its uploads may still be in flight
      */

@@ -159,8 +159,8 @@ final class TimelineKeeper {
         audits.begin(now);
         lastRivals = List.of();
         if (listsAll) {
-            // Audit at once. The member may have started on an old disk, and restoring the newer backups would lose
-            // every write from now on.
+            // Audit at once, to report the other lineages. If this member started on an old disk, one of them is newer
+            // than its data, and restoring that one would lose every write from now on.
             audits.end();
         }
         // Continue from the last file even if the chain is incomplete: its full backup may still be uploading.

@@ -11,7 +11,7 @@ import java.util.concurrent.TimeoutException;
 /** A callback that lets a thread wait for the response to a request. */
 public final class BlockingCallback<T> implements ResponseCallback<T> {
 
-    /** Longer than any request timeout in a member, so it expires only if the response will never come. */
+    /** Far above a member's default request timeout, so it normally expires only if no response will come. */
     private static final long TIMEOUT_SECONDS = 60;
 
     private final CompletableFuture<T> future = new CompletableFuture<>();

@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/** Reports overdue backups and self-tests, based on the health report of the member that writes the backups. */
+/** Reports overdue backups and restore tests, based on the health report of the member that writes the backups. */
 public final class BackupCheck implements Check {
     private static final String SAVED = "garboard_backup_saved_timestamp_seconds";
     private static final String PROVEN = "garboard_backup_proven_timestamp_seconds";
@@ -36,7 +36,6 @@ public final class BackupCheck implements Check {
         this.clock = clock;
     }
 
-    /** Returns the backup fields of this member's health report. */
     public MemberHealth.Builder own() {
         return MemberHealth.newBuilder()
                 .setBackupSavedMillis((long) (metrics.value(SAVED) * 1e3))

@@ -56,7 +56,7 @@ public final class PeerCheck implements Check {
         return named;
     }
 
-    /** Parses the health section of a report. Returns the default instance if an older release sent none. */
+    /** Parses the health section of a report. Returns the default instance if it is absent or malformed. */
     public static MemberHealth health(MemberReport report) {
         try {
             return MemberHealth.parseFrom(report.health());

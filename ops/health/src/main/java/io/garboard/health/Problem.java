@@ -13,7 +13,7 @@ import io.garboard.core.cluster.LinkError;
  */
 public record Problem(ProblemCode code, String subject, String text, String nextStep, String error, String errorKind) {
 
-    /** Texts are truncated to this many characters, because they are sent to the other members. */
+    /** The subject, text and error are truncated to this many characters, since they are sent to the other members. */
     private static final int TEXT_MAX = 1_000;
 
     public Problem about(String other) {

@@ -22,7 +22,7 @@ public final class VolumeCheck implements Check {
 
     /** Measures the free space. Blocks on a hung volume, so it must not run on the health checks' thread. */
     public void measure() {
-        // Directories of the same total size count as one volume.
+        // Directories whose volumes have the same total size are assumed to share one volume.
         Map<Long, Problem> problems = new LinkedHashMap<>();
         for (Path directory : directories) {
             File volume = directory.toFile();

@@ -35,7 +35,7 @@ final class JsonFields {
         this.json = json;
     }
 
-    /** Parses a JSON object, and throws on any other input. */
+    /** Parses a JSON object. Throws on any other input, or if it is nested deeper than {@link #MAX_DEPTH}. */
     static Map<String, @Nullable Object> read(ByteString text) throws IOException {
         try (JsonParser json = JSON.createParser(text.newInput())) {
             if (json.nextToken() != JsonToken.START_OBJECT) {

@@ -15,8 +15,8 @@ public record KubernetesObject(Map<?, ?> fields) {
     public static final KubernetesObject NONE = new KubernetesObject(Map.of());
 
     /**
-     * Decodes a stored value, or only its type and metadata if the kind is unknown. Returns {@link #NONE} if the value
-     * is encrypted or is not a Kubernetes object.
+     * Decodes a stored value, or only its type and metadata if the rest cannot be decoded, as with an unknown protobuf
+     * kind. Returns {@link #NONE} if the value is encrypted or is not a Kubernetes object.
      */
     public static KubernetesObject of(ByteString value) {
         KubernetesObject whole = decode(value, true);

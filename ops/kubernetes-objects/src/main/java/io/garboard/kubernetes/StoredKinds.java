@@ -33,8 +33,8 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * Looks up the protobuf descriptors of the kinds that kube-apiserver stores. Only the descriptors of the Kubernetes
- * client library are usable, because its message classes are compiled against Protobuf 4.
+ * Looks up the protobuf descriptors of the kinds that kube-apiserver stores. They come from the Kubernetes client
+ * library, whose message classes cannot be used here, because they are compiled against Protobuf 4.
  */
 final class StoredKinds {
     /** The {@code runtime.Unknown} message, which wraps every object that is stored as protobuf. */

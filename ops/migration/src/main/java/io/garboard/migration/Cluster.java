@@ -39,7 +39,7 @@ public record Cluster(String name, Member member, RequestContext context) {
         void call(RequestContext context, Q request, ResponseCallback<T> callback);
     }
 
-    /** Sends an idempotent request, and retries while the cluster is UNAVAILABLE, as during a leader change. */
+    /** Sends an idempotent request. Retries a limited number of times on UNAVAILABLE, as during a leader change. */
     <Q, T> T send(Method<Q, T> method, Q request) throws IOException {
         for (int attempt = 0; ; attempt++) {
             try {

@@ -48,7 +48,7 @@ final class Comparison implements AutoCloseable {
                 && found != null
                 && expected.getCompactRevision() != found.getCompactRevision()
                 && Math.max(expected.getCompactRevision(), found.getCompactRevision()) == revision) {
-            // One side may have returned the hash cached by its compaction, which Garboard may skip for large data.
+            // Hashes again: perhaps only one side cached a hash when it compacted. Garboard may not for large data.
             expected = currentHash(source, revision);
             found = currentHash(target, revision);
         }
@@ -69,7 +69,6 @@ final class Comparison implements AutoCloseable {
         return hash != null && hash.getHeader().getRevision() == revision ? hash : null;
     }
 
-    /** Queues the source's next revision for comparison. */
     void add(Change change) {
         if (change.revision() > revision) {
             changes.add(digest(change));

@@ -12,7 +12,7 @@ import java.io.IOException;
  */
 final class DivergenceCheck {
 
-    /** How many recent revisions are compared. Only writes already in flight can follow a diverging revision. */
+    /** How many recent revisions are compared. After a divergence, only the writes in flight reach the target. */
     private static final long REVISIONS_MAX = 1_000;
 
     private static final long TIMEOUT_MILLIS = 30_000;
@@ -28,7 +28,7 @@ final class DivergenceCheck {
         this.checkedRevision = commonRevision;
     }
 
-    /** Throws unless the target's latest revisions equal the source's. */
+    /** Throws if the target's latest revisions differ from the source's. A compaction can postpone the check. */
     void run() throws IOException, InterruptedException {
         long last = target.revision();
         if (last <= checkedRevision) {

@@ -80,7 +80,7 @@ final class LeaseMirror {
     }
 
     /**
-     * Grants the leases that the target lacks, and revokes those that the source no longer has.
+     * Grants the leases that the target lacks. If the target has caught up, revokes those that the source lacks.
      *
      * @param written the revision up to which the target has all writes
      * @param requireCopy throws if the target has taken over, in which case its leases must not be changed

@@ -52,7 +52,7 @@ public final class Migration implements AutoCloseable {
     private long alignedNanos;
     /** Whether the outcome of the promotion is unknown, so that the target may have taken over or may still do so. */
     private boolean promotionInDoubt;
-    /** The running comparison of source and target during a switchover; null at other times. */
+    /** The comparison of source and target that a switchover has begun and not completed; null if there is none. */
     private @Nullable Comparison comparison;
 
     /**
@@ -108,7 +108,7 @@ public final class Migration implements AutoCloseable {
         return new Promotion(source, target).isDone();
     }
 
-    /** Throws if users or roles have changed since the snapshot. Replication cannot copy such changes. */
+    /** Throws if the auth revisions show that users or roles have changed. Replication cannot copy such changes. */
     private void requireSameUsers() throws IOException {
         long ofSource = authRevision(source);
         long ofTarget = authRevision(target);
@@ -149,7 +149,7 @@ public final class Migration implements AutoCloseable {
         }
     }
 
-    /** Replicates until the target lags by fewer revisions than the threshold, which doubles up to a limit. */
+    /** Replicates until the target's lag is below a limit, which doubles per check up to {@link #SWITCH_LAG_MAX}. */
     private void follow(long initialLagLimit) throws IOException, InterruptedException {
         long reportedNanos = 0;
         long lagLimit = initialLagLimit;
@@ -348,7 +348,7 @@ public final class Migration implements AutoCloseable {
                     progress.accept("nothing was changed: " + source.name() + " takes writes again");
                     return;
                 }
-                // This or another switch attempt may still succeed, so that is ruled out before lifting its fence.
+                // A promotion by this or another attempt may still succeed. Rules it out before lifting all fences.
                 if (!promotion.ruleOut()) {
                     progress.accept(target.name() + " has taken over");
                     return;

@@ -41,7 +41,7 @@ final class Promotion {
         this.markRevision = mark != null && mark.getValue().equals(sourceId) ? mark.getModRevision() : 0;
     }
 
-    /** Whether the target was an unused copy of the source that could still take over, as of construction. */
+    /** Whether the target was an unused copy of the source, and so could take over, when this object was created. */
     boolean isPossible() {
         return markRevision > 0;
     }

@@ -177,7 +177,7 @@ final class RevisionWriter {
         for (Pending one : inFlight) {
             var unused = outcome(one);
         }
-        // Waits out delayed writes. One could otherwise be applied again once the key in its guard is deleted.
+        // Waits for delayed writes. One could otherwise be applied twice, if the key that it compares is deleted later.
         long reached = target.settledRevision();
         long newest = inFlight.getLast().change.revision();
         if (reached > newest) {

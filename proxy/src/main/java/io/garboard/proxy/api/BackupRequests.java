@@ -15,7 +15,6 @@ import java.io.IOException;
  */
 public final class BackupRequests {
 
-    /** The full gRPC method name. */
     public static final String NOW = "garboard.backup.v1.Backup/Now";
 
     @FunctionalInterface

@@ -60,7 +60,7 @@ record LongRange(
 
     private void respond(RangeResponse response) {
         RangeResponse tail = response;
-        // If the rows came in the response object and are too large to send at once, move them to the buffer.
+        // Move the response's own rows to the buffer if they are very large, or large while memory is short.
         int sizeBytes = response.getSerializedSize();
         if (sizeBytes > WHOLE_BYTES_MAX
                 || (sizeBytes > PART_BYTES && !context.room().isFree(true, () -> {}))) {

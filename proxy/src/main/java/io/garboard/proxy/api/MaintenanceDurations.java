@@ -33,7 +33,6 @@ record MaintenanceDurations(MaintenanceService maintenance, Durations durations)
         maintenance.defragment(context, request, new Timed<>(callback, ended));
     }
 
-    /** Records a call's duration, and forwards its result to the wrapped callback. */
     private static final class Timed<T> implements ResponseCallback<T> {
 
         private final ResponseCallback<T> callback;

@@ -45,14 +45,14 @@ final class RangeReader {
     private int pageKeys = FIRST_KEYS;
     private int limitBytes;
 
-    /** The average row size in the last page. */
+    /** The estimated size of a row, based on the last page. */
     private long rowBytes = 1;
 
-    /** Whether to prefetch keys, because the store may scan the whole remaining range to count it for each page. */
+    /** Whether the store may scan the rest of the range for each page's {@code count}; see {@link #keysAhead}. */
     private boolean isCountCostly;
     /** Prefetched keys from {@link #nextKey} on. They give each page a tight range end, which keeps counting cheap. */
     private List<ByteString> keysAhead = List.of();
-    /** The number of keys to prefetch. Drops to the number last received, since fewer long keys fit in a page. */
+    /** The maximum number of keys to prefetch. Lowered to the number that the last prefetch returned. */
     private int keysAheadMax = KEYS_AHEAD;
 
     RangeReader(KvService kv, RequestContext context, RangeRequest range, int targetBytes) {
@@ -209,7 +209,7 @@ final class RangeReader {
         }
     }
 
-    /** A callback wrapper that runs {@code instead} on the error {@code handled}, and forwards all other results. */
+    /** Runs {@code instead} on the error {@code handled} without a custom text, and forwards all other results. */
     record OnError<T>(ResponseCallback<T> callback, EtcdError handled, Runnable instead)
             implements ResponseCallback<T> {
         @Override

@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The keys that one branch of a transaction may put or delete, including nested transactions. A key may be put only
  * once, and not within a range that the branch deletes; deletions may overlap. Only one branch of a nested transaction
- * runs, so its two branches may put the same key.
+ * runs, so its two branches may put the same key. As in etcd, a nested transaction's puts are not checked against the
+ * deletions of later nested transactions.
  */
 final class WrittenKeys {
 
@@ -22,7 +23,7 @@ final class WrittenKeys {
     private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
 
     private final Set<ByteString> puts = new HashSet<>();
-    /** The deleted ranges, from start to end. Kept disjoint for fast lookup: nested transactions may have thousands. */
+    /** Maps each deleted range's start to its end. Kept disjoint for fast lookup, since there may be thousands. */
     private final TreeMap<ByteString, ByteString> deleted = new TreeMap<>(ORDER);
 
     private WrittenKeys() {}

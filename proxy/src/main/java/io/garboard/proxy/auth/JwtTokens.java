@@ -59,9 +59,9 @@ public final class JwtTokens implements SignedTokens {
      *
      * @param method EdDSA, or RS, PS, ES or HS with 256, 384 or 512; HS takes its secret from {@code privateKey}
      * @param publicKey may be null if {@code privateKey} is given
-     * @param privateKey null if tokens are only verified
+     * @param privateKey null if tokens are only verified; required for HS
      * @param wallClock milliseconds since the epoch
-     * @throws GeneralSecurityException if the method or a key is invalid
+     * @throws GeneralSecurityException if the method is unknown, or the keys are missing or do not match
      */
     public static JwtTokens of(
             String method, @Nullable Path publicKey, @Nullable Path privateKey, Duration ttl, LongSupplier wallClock)

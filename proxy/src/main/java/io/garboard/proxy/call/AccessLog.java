@@ -19,7 +19,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.spi.LoggingEventBuilder;
 
-/** The audit log of administrative calls, failed logins and denials, with user and address. Thread-safe. */
+/** Logs the administrative calls in {@link #AUDITED}, failed logins and denials, with the caller. Thread-safe. */
 final class AccessLog {
 
     private static final Logger LOG = LoggerFactory.getLogger(AccessLog.class);
@@ -52,7 +52,7 @@ final class AccessLog {
     static final int FAILURES_PER_WINDOW = 20;
     private static final long WINDOW_SECONDS = 60;
 
-    /** A request to log when its call ends. The user is resolved first, since the request may change that user. */
+    /** A request to log when its call ends. The user is resolved beforehand, since the request may modify it. */
     record Audited(String user, MessageLite request) {}
 
     private final Member member;

@@ -56,7 +56,7 @@ public final class ActiveCalls {
     // ---- admission ----
 
     /**
-     * Runs etcd's admission checks, in etcd's order. A call is refused if the member has stopped, is a learner that may
+     * Runs etcd's admission checks, in etcd's order. A call is refused if the member is draining, is a learner that may
      * not serve it, cannot decode the client's version header, or knows no leader although one is required.
      *
      * @return the status to refuse the call with, or null to admit it

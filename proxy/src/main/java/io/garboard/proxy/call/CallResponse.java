@@ -62,7 +62,6 @@ abstract class CallResponse {
         }
     }
 
-    /** A response that streams any number of messages. */
     static final class Streamed extends CallResponse {
         private final ResponseFraming framing;
         private final ChunkedResponse pieces;

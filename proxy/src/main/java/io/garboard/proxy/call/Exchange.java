@@ -62,7 +62,7 @@ public abstract class Exchange<I extends MessageLite, O extends MessageLite> {
             return Integer.MAX_VALUE;
         }
 
-        /** A buffer for the next response's rows; null if this transport cannot send rows in their stored encoding. */
+        /** Returns a buffer for the next response's rows, or null if the rows must be in the message itself. */
         @Nullable
         ResponseBuffer newBuffer();
 
@@ -230,7 +230,7 @@ public abstract class Exchange<I extends MessageLite, O extends MessageLite> {
     /**
      * Charges request bytes to the connection until the call ends. Used by calls that may wait long.
      *
-     * @return false if that exceeds the client's memory limit; the call has then ended
+     * @return false if the connection's or the global memory limit is reached; the call has then ended
      */
     protected final boolean keep(long requestBytes) {
         if (!backpressure.retain(requestBytes)) {
@@ -245,8 +245,8 @@ public abstract class Exchange<I extends MessageLite, O extends MessageLite> {
     }
 
     /**
-     * Returns whether a response can be sent. If not, {@link #ready} is called later. Also checks the connection's
-     * buffer limit, which many streams may share.
+     * Returns whether a response can be sent. If not, {@link #ready} is called later, unless the call has ended. Also
+     * checks the connection's buffer limit, which many streams may share.
      */
     protected final boolean isReady() {
         return !ended && transport.isReady() && backpressure.isWritable();
@@ -274,7 +274,7 @@ public abstract class Exchange<I extends MessageLite, O extends MessageLite> {
         }
     }
 
-    /** Sends several responses in one write, because a write costs more than a small response does. */
+    /** Sends several responses in one write, because the overhead of a write dominates for small responses. */
     protected final void send(List<O> responses) {
         if (!ended) {
             transport.send(responses);
@@ -296,7 +296,7 @@ public abstract class Exchange<I extends MessageLite, O extends MessageLite> {
     public final void end(Status status) {
         if (!ended) {
             finish(status);
-            // A client that requires a leader must get the "no leader" error unchanged.
+            // A call that has waited in vain for a leader must get the "no leader" error unchanged.
             boolean leaderless = leaderPolls > 0 && leaderPolls > WatchResumption.leaderPolls(opening.name());
             transport.end(leaderless ? status : WatchResumption.retryable(opening.name(), status, transport));
         }

@@ -1,6 +1,5 @@
 package io.garboard.proxy.call;
 
-/** Parses the {@code grpc-timeout} request header. */
 public final class GrpcTimeout {
 
     private static final int MAX_LENGTH = 9;

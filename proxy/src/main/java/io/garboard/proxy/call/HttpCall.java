@@ -251,7 +251,7 @@ public abstract class HttpCall<I extends Message, O extends MessageLite>
         }
     }
 
-    /** Requests more of the body, and returns whether a chunk or the body's end arrived synchronously. */
+    /** Requests more of the body, or handles its end. Returns false if delivery must wait for more data. */
     private boolean requestChunk() {
         if (bodyComplete) {
             endOfBody();
@@ -265,7 +265,7 @@ public abstract class HttpCall<I extends Message, O extends MessageLite>
         return !chunkRequested || bodyComplete;
     }
 
-    /** Charges the reader's buffered bytes to the connection, and ends the call if they exceed its limit. */
+    /** Charges the buffered bytes, except a large upload's, to the connection. Ends the call if they do not fit. */
     private void updateHeldBytes() {
         if (closed) {
             reader.close();
@@ -322,8 +322,8 @@ public abstract class HttpCall<I extends Message, O extends MessageLite>
     }
 
     /**
-     * Closes the request side. A single-message call keeps reading and discarding the rest of its body, since the
-     * client may not read the response until it has sent everything.
+     * Closes the request side. A single-message call that has begun to read its body reads and discards the rest, since
+     * the client may not read the response until it has sent everything.
      */
     private void close() {
         closed = true;

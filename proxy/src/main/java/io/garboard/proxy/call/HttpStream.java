@@ -64,7 +64,7 @@ public interface HttpStream {
     /** Sends messages that are already framed, and takes ownership of the buffer. */
     void send(ByteBuf messages);
 
-    /** Sends part of a message, and takes ownership of the buffer. gRPC streams write it at once, even if unary. */
+    /** Sends part of a message, and takes ownership of the buffer. Over gRPC, it is not held until {@link #end}. */
     default void sendPart(ByteBuf part) {
         send(part);
     }

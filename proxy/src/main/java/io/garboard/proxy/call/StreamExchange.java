@@ -48,8 +48,8 @@ public abstract class StreamExchange<I extends MessageLite, O extends MessageLit
     }
 
     /**
-     * Returns whether the client should fail over because this member has long had no leader. False if the client set
-     * etcd's require-leader option, since it then gets the "no leader" error instead.
+     * Returns whether etcd's Go client should fail over because this member has long had no leader. False for other
+     * clients, and for a stream with etcd's require-leader option, which gets the "no leader" error instead.
      */
     protected final boolean shouldFailOverForLeader() {
         return !requiresLeader && suggestsFailover() && !calls().hasLeader();
@@ -81,7 +81,7 @@ public abstract class StreamExchange<I extends MessageLite, O extends MessageLit
         }
     }
 
-    /** Takes a request; ask for the next one with {@link #receiveNext}. */
+    /** Handles a request. The subclass calls {@link #receiveNext} to get the next one. */
     protected abstract void received(I request);
 
     @Override
@@ -127,8 +127,8 @@ public abstract class StreamExchange<I extends MessageLite, O extends MessageLit
     }
 
     /**
-     * Submits a request to the member through the connection's queue, one at a time. The callbacks run on the event
-     * loop, even if the stream has ended.
+     * Submits a request to the member through the connection's queue, one at a time. Does nothing if the stream has
+     * ended. Once the member has the request, a callback runs on the event loop, even if the stream ends meanwhile.
      */
     protected final <Q extends MessageLite, R> void ask(
             Operation<Q, R> operation, Q request, Consumer<R> response, Consumer<EtcdError> failure) {

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A call with one request and one response. Any thread may complete it through {@link UnaryHandler.Reply}: the result
- * is passed to the event loop in one task, so that the member's own threads neither encode nor write responses.
+ * is passed to the event loop in one task, so that the member's own threads neither frame nor write responses.
  */
 public final class UnaryExchange<I extends MessageLite, O extends MessageLite> extends Exchange<I, O>
         implements UnaryHandler.Reply<O> {
@@ -88,7 +88,7 @@ public final class UnaryExchange<I extends MessageLite, O extends MessageLite> e
             responseBytes = sizeBytes;
             try {
                 if (calls().isStopping() && WatchResumption.isAuthenticate(method)) {
-                    // Withhold the token: the client might first use it after the restart, which forgets simple tokens.
+                    // Withhold the token: this member is stopping, and simple tokens do not survive a restart.
                     respond(GrpcErrors.status(EtcdError.STOPPED), null);
                 } else if (connection.mayKeep(sizeBytes, context().isProposed())) {
                     respond(Status.OK, response);

@@ -11,7 +11,7 @@ final class WatchResumption {
 
     static final long LEADER_POLL_MILLIS = 20;
 
-    /** How many times a new call checks for a leader before it is refused: two default election timeouts in all. */
+    /** How many times a new call polls for a leader before it is refused. This takes two default election timeouts. */
     private static final int LEADER_POLLS = 100;
 
     private WatchResumption() {}

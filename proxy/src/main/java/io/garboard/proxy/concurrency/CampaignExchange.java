@@ -30,7 +30,7 @@ final class CampaignExchange extends OwnershipExchange<CampaignRequest, Campaign
                 .build();
     }
 
-    /** Returns "not leader" for a candidate whose key is gone. etcd would report that candidate as the leader. */
+    /** Returns "not leader" for a candidate whose key is gone, unlike etcd, which reports it as the leader. */
     @Override
     protected Status keyLostStatus() {
         return ConcurrencyErrors.NOT_LEADER;

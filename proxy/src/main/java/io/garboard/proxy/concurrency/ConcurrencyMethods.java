@@ -14,7 +14,6 @@ import io.garboard.proxy.call.Methods;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
-/** The methods of etcd's Lock and Election services. */
 public final class ConcurrencyMethods {
 
     private ConcurrencyMethods() {}

@@ -93,7 +93,7 @@ record Contenders(ByteString name) {
                 .build();
     }
 
-    /** Starts a transaction that succeeds if no contender's key was created before this revision. */
+    /** Starts a transaction that succeeds if there are contenders, and none has a key older than this revision. */
     TxnRequest.Builder ifNoneBefore(long createRevision) {
         return TxnRequest.newBuilder()
                 .addCompare(Txns.createRevision(from(), CompareResult.GREATER, createRevision - 1)

@@ -138,7 +138,8 @@ final class ObserveExchange extends PolledExchange<LeaderRequest, LeaderResponse
             if (hasLeader) {
                 queueResponse(response.getHeader(), event.getKv());
             } else if (!deleted) {
-                // The first key created is the leader. Use its revision, since the header's may be later.
+                // The first key created is the leader. Follow it from its own revision; the header may have a later
+                // one.
                 long revision = event.getKv().getModRevision();
                 follow(response.getHeader().toBuilder().setRevision(revision).build(), event.getKv());
                 return;

@@ -4,5 +4,4 @@ import io.garboard.core.service.KvService;
 import io.garboard.core.service.LeaseService;
 import io.garboard.core.service.WatchService;
 
-/** The services on which locks and elections are built. */
 record Services(KvService kv, WatchService watch, LeaseService lease, AbandonedKeys abandoned) {}

@@ -19,8 +19,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves the web console's pages and their JSON API. Refuses cross-origin requests, and also unknown host names: with
- * DNS rebinding, a foreign page could otherwise reach a console that listens only on loopback.
+ * Serves the web console's pages and their JSON API. Refuses cross-origin API requests and, without TLS, unknown host
+ * names: with DNS rebinding, a foreign page could otherwise reach a console that listens only on loopback.
  */
 public final class ConsolePages {
 
@@ -40,7 +40,7 @@ public final class ConsolePages {
     private final AccessRules access;
     private final ProxyConfig config;
 
-    /** Creates the pages. Allowed hosts are loopback, the console URLs' and those in {@code --host-whitelist}. */
+    /** Allows these hosts: loopback, those of the console URLs, and those in {@code --host-whitelist} except "*". */
     public ConsolePages(Api gateway, ProxyConfig config) {
         this.config = config;
         this.gateway = gateway;

@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.ToDoubleFunction;
 
-/** Registers the encryption metrics. None of them reveals anything about a value or a key. */
+/** Registers the encryption metrics. None of them reveals a stored value or key material. */
 public final class EncryptionMeters {
 
     private final MeterRegistry registry;

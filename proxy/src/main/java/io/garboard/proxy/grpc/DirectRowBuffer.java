@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Collects a response's rows in direct buffers, which are sent without copying. By default it always keeps the first
- * megabyte, and further rows while the {@link DirectBufferPool} has buffers. One thread fills it and then hands it to another,
- * which calls {@link #finish}, {@link #part} or {@link #clear}.
+ * megabyte, and further rows while they fit into free buffers of the {@link DirectBufferPool}. One thread fills it and
+ * then hands it to another, which calls {@link #finish}, {@link #part} or {@link #clear}.
  */
 final class DirectRowBuffer implements RowBuffer {
 
@@ -125,7 +125,7 @@ final class DirectRowBuffer implements RowBuffer {
             return current;
         }
         int start = buffers.isEmpty() ? HEAD_BYTES : 0;
-        // A small chunk may wait long for its reader, and must not hold a large buffer meanwhile.
+        // A small RangeStream chunk may wait long for the client, and must not hold a large buffer meanwhile.
         boolean isSmall = keptBytesMax < FIRST_BYTES;
         ByteBuf buf =
                 !isSmall && start == 0 && sizeBytes <= DirectBufferPool.BUFFER_BYTES ? pool.take(allocator) : null;

@@ -51,7 +51,7 @@ public final class GrpcService implements FrameService {
     private static final AsciiString UNSUPPORTED_MEDIA_TYPE = AsciiString.cached("415");
     private static final AsciiString HEADERS_TOO_LARGE = AsciiString.cached("431");
 
-    /** The limit on a request's headers. They stay in memory, and HPACK lets a client repeat one in a single byte. */
+    /** The maximum number of request headers. They stay in memory, and HPACK can repeat one in a single byte. */
     private static final int HEADERS_MAX = 100;
 
     private static final Status TOO_MANY_HEADERS =

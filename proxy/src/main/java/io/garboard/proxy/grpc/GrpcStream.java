@@ -281,7 +281,7 @@ final class GrpcStream implements HttpStream {
         }
     }
 
-    /** Resets the stream with INTERNAL_ERROR, after which etcd's client resumes its watches. */
+    /** Resets a stream that is still open with INTERNAL_ERROR, after which etcd's client resumes its watches. */
     @Override
     public void discardUnsent() {
         if (stream.state() != Http2Stream.State.CLOSED) {

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Protects an HTTP endpoint from web pages: checks the Host header of plain-text requests against the whitelist, and
- * adds CORS headers to the response. gRPC has its own check, in {@code GrpcService}.
+ * adds CORS headers to the response if the origin is allowed. gRPC has its own check, in {@code GrpcService}.
  */
 public final class AccessControl extends SimpleDecoratingHttpService {
 

@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Serves etcd's {@code /health} in JSON. Healthy means no alarm, a known leader and a successful read.
- * {@code exclude=ALARM} ignores an alarm; {@code serializable=true} checks only this member.
+ * {@code exclude=ALARM} ignores an alarm; {@code serializable=true} needs no leader, and reads locally.
  */
 final class HealthService implements HttpService {
 

@@ -47,7 +47,7 @@ final class JsonCall<I extends Message, O extends MessageLite> extends HttpCall<
         this.maxMessageBytes = maxMessageBytes;
     }
 
-    /** Reads gRPC metadata from its {@code grpc-metadata-} header. Authorization is also accepted without prefix. */
+    /** Reads a {@code grpc-metadata-} header, or plain Authorization. Null unless the value is printable ASCII. */
     @Override
     public @Nullable String header(String name) {
         String own = name.equals(AUTHORIZATION) ? start.stream().header(AUTHORIZATION) : null;

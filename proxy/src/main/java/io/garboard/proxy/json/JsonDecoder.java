@@ -187,7 +187,7 @@ final class JsonDecoder {
         }
     }
 
-    /** Returns the current number or numeric string as an integer, or null if it is not one. */
+    /** Returns the current number or numeric string as an integer, or null if it is not one or is too long. */
     private @Nullable BigInteger integer() throws IOException {
         boolean mayBeNumber = in.currentToken().isNumeric() || in.currentToken() == JsonToken.VALUE_STRING;
         if (!mayBeNumber || !NUMBER.matcher(in.getText()).matches()) {

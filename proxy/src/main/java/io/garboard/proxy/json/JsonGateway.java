@@ -50,7 +50,7 @@ public final class JsonGateway {
     private final Map<String, String> paths;
 
     /**
-     * Creates a gateway for etcd's whole API.
+     * Creates a gateway for the methods of etcd's JSON API.
      *
      * @param maxMessageBytes the limit on a request's size in protobuf encoding
      * @param refusesNamedCallers whether to refuse a client whose certificate has a common name; asked per request.

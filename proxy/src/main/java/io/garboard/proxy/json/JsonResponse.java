@@ -23,7 +23,7 @@ record JsonResponse(ByteBufAllocator allocator) implements ResponseFraming {
             .add("grpc-metadata-content-type", "application/grpc")
             .build();
 
-    /** The headers of a response without messages, which has no content type. */
+    /** The headers of a successful response without messages, which has no content type. */
     private static final ResponseHeaders EMPTY = ResponseHeaders.of(HttpStatus.OK);
 
     @Override

@@ -24,7 +24,7 @@ final class JsonRows implements ResponseBuffer {
     /** A scratch buffer that is reused for each row. */
     private ByteBuffer row = ByteBuffer.allocate(0);
 
-    /** Whether {@link #row} holds a row, from its start to its position, that is not written as JSON yet. */
+    /** Whether {@link #row} holds a row that has not been encoded as JSON yet. It ends at the buffer's position. */
     private boolean waiting;
 
     JsonRows(ByteBufAllocator allocator) {

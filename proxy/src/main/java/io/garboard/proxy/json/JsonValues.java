@@ -39,8 +39,8 @@ final class JsonValues implements HttpCall.BodyReader {
     }
 
     /**
-     * Returns the next object or array, valid until {@link #skip} or {@link #close}, or null if it is incomplete. For
-     * any other input the result ends after the first byte that is not white space.
+     * Returns the next object or array, valid until {@link #skip} or {@link #close}, or null if it is incomplete. Any
+     * other input is returned up to its first byte that is not white space, so that the decoder rejects it.
      */
     @Nullable
     ByteBuf next() {

@@ -53,7 +53,7 @@ public final class GrpcMetrics {
     private final Map<String, LongAdder> unaryClients = new ConcurrentHashMap<>();
     private final Map<String, LongAdder> streamClients = new ConcurrentHashMap<>();
 
-    /** Registers in {@code registry}; {@code extensive} adds a histogram of latencies to each method. */
+    /** Creates the metrics in {@code registry}. With {@code extensive}, each method also gets a latency histogram. */
     public GrpcMetrics(MeterRegistry registry, boolean extensive) {
         this(registry, extensive, KubernetesPrefixes.DEFAULT);
     }

@@ -1,4 +1,4 @@
-/** etcd's metrics, under etcd's names. */
+/** The Prometheus metrics. Those that etcd also has keep etcd's names. */
 @NullMarked
 package io.garboard.proxy.metrics;
 

@@ -132,7 +132,7 @@ final class Handshake {
         return new Refusal(HttpStatus.PRECONDITION_FAILED, reason);
     }
 
-    /** Returns the sender's member ID. The request must have passed {@link #check}. */
+    /** Returns the sender's member ID. Its header must be valid, as it is once {@link #check} has passed. */
     static long from(RequestHeaders headers) {
         Long id = id(headers, PeerProtocol.FROM);
         if (id == null) {

@@ -184,7 +184,7 @@ public final class HttpPeerNetwork implements PeerNetwork {
         return link == null ? Optional.empty() : link.recentError();
     }
 
-    /** Returns the peer that was just rejected for belonging to another cluster or another restore, and why. */
+    /** Describes the last peer rejected for being from another cluster or restore; empty if none was recently. */
     public Optional<String> foreignCaller() {
         return foreign.recent();
     }

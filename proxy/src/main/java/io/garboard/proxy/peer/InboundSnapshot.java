@@ -21,8 +21,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Receives one snapshot. Each chunk is stored before the next is requested, so the disk exerts backpressure. The
- * {@link SnapshotReceiver} is called on the blocking executor, one call at a time. Everything else is confined to the
- * connection's event loop.
+ * {@link SnapshotReceiver} is called on the blocking executor, one call at a time, and {@link #complete} runs there
+ * too. Everything else is confined to the connection's event loop.
  */
 final class InboundSnapshot implements Subscriber<HttpObject> {
 

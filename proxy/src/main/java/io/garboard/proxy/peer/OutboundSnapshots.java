@@ -12,7 +12,7 @@ import java.util.concurrent.TimeUnit;
 /** Sends snapshots, each on a dedicated connection. Thread-safe. */
 final class OutboundSnapshots {
 
-    /** The stall timeout, in multiples of {@code silenceMillis}. The receiver may have gigabytes to verify. */
+    /** The stall timeout, in multiples of {@code silenceMillis}. It is long, as the receiver may verify gigabytes. */
     private static final int STALL_TIMEOUT_FACTOR = 24;
 
     private final PeerContext context;

@@ -90,8 +90,8 @@ public record PeerConfig(
      * The limits on traffic to one peer.
      *
      * @param queuedMessages the capacity of each stream's send queue; further messages are dropped
-     * @param controlBytes the capacity of the queue for messages without entries
-     * @param bulkBytes the capacity of the queue for messages with entries; an empty queue accepts one larger message
+     * @param controlBytes the capacity of the control stream's queue; see {@link StreamKind}
+     * @param bulkBytes the capacity of the bulk stream's queue; an empty queue accepts one larger message
      * @param frameBytes the largest message that is sent or accepted
      * @param callsInFlight the maximum number of concurrent calls
      */

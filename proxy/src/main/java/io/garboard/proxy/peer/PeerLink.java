@@ -27,7 +27,7 @@ final class PeerLink implements PeerStream.Owner {
 
     private static final Logger LOG = LoggerFactory.getLogger(PeerLink.class);
 
-    /** How long an error stays visible after a reconnect, so that a flapping link is reported without gaps. */
+    /** How long an error is reported even if the link has reconnected, so that a flapping link stays visible. */
     private static final long RECENT_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     private final long memberId;
@@ -48,7 +48,7 @@ final class PeerLink implements PeerStream.Owner {
     private volatile long lastErrorNanos;
     private boolean closed;
 
-    /** Whether the control stream has been up since the peer's process was last reported to have exited. */
+    /** Set when the control stream connects, and cleared when the peer's exit is reported, to report it once. */
     private boolean wasRunning;
 
     /** @param isConnected tests whether the link to a given member ID is up */
@@ -159,8 +159,9 @@ final class PeerLink implements PeerStream.Owner {
     }
 
     /**
-     * Returns whether a quorum is connected without this peer. Only then is an unknown address that the peer announces
-     * safe to dial: otherwise a process on a copy of the peer's disk could form a second quorum during a partition.
+     * Returns whether a quorum is connected without this peer. Only then is it safe to dial a URL that the peer
+     * announces and {@code --initial-cluster} lacks: otherwise a process on a copy of the peer's disk could form a
+     * second quorum during a partition.
      */
     private boolean hasQuorumWithoutPeer() {
         List<ClusterMember> voters = context.handler().clusterMembers().stream()

@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Tracks which process represents one peer, and at which address. A process that runs on a copy of the peer's disk has
  * the same member ID, so three rules apply. A peer that has moved is followed to the address that it announces. While
- * one process is connected, others are refused. But the process at the address in the member list always displaces one
- * at an announced address. Thread-safe.
+ * one process is connected, others are refused, except those of older releases, which send no process ID. But the
+ * process at the address in the member list always displaces one at an announced address. Thread-safe.
  */
 final class PeerLocator {
 
@@ -19,7 +19,7 @@ final class PeerLocator {
 
     enum Verdict {
         ADMIT,
-        /** Admit the caller, and close the current connection: it leads to a process on a copy of the caller's disk. */
+        /** Admit the caller, and disconnect from the current process, which runs on a copy of the caller's disk. */
         ADMIT_ORIGINAL,
         REFUSE
     }
@@ -29,7 +29,7 @@ final class PeerLocator {
     /** The URLs announced by processes that run on a copy of the peer's disk. They are not dialed. */
     private final Set<List<String>> clones = new HashSet<>();
 
-    /** When a second process with the peer's ID was first refused during this connection, by its announced URLs. */
+    /** Maps a refused process's announced URLs to the time of its first refusal. Cleared on disconnect. */
     private final Map<List<String>, Long> refusedNanos = new HashMap<>();
 
     private List<String> movedTo = List.of();
@@ -55,7 +55,7 @@ final class PeerLocator {
         refusedNanos.clear();
     }
 
-    /** Decides whether to accept a stream from a process. {@code announced} has its new URLs if it has moved. */
+    /** Decides whether to accept a stream. {@code announced} has the caller's new URLs; empty if it has not moved. */
     synchronized Verdict checkCaller(String process, List<String> announced, long nowNanos) {
         if (process.equals(connected)) {
             movedTo = atAnnouncedUrl ? announced : List.of();

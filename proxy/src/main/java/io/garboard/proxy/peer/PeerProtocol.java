@@ -50,7 +50,10 @@ final class PeerProtocol {
      */
     static final AsciiString NO_DATA = AsciiString.cached("garboard-no-history");
 
-    /** Present if a stream's sender is a voter with a leader and the receiver has run. Older releases omit it. */
+    /**
+     * Tells a stream's receiver that it has run before, according to the sender. Only a voter that knows a leader sends
+     * it, and only to a URL in the member list. Older releases omit it.
+     */
     static final AsciiString RECEIVER_IS_EXPECTED = AsciiString.cached("garboard-receiver-is-missed");
 
     /**
@@ -65,7 +68,7 @@ final class PeerProtocol {
     /** The sender's random ID, new at each start, on a stream's request and response. Older releases omit it. */
     static final AsciiString PROCESS = AsciiString.cached("garboard-process");
 
-    /** The advertised peer URLs of the sender of a stream, if they are not those in the member list. */
+    /** The advertised peer URLs of a stream's sender, if its entry in the member list has none of them. */
     static final AsciiString MOVED_TO = AsciiString.cached("garboard-moved-to");
 
     /** The sender's {@code ClusterOrigin}, on a stream's request and response. Older releases omit it. */

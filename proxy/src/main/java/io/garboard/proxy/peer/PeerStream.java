@@ -155,8 +155,8 @@ final class PeerStream implements StreamRequest.Owner {
         RequestHeadersBuilder builder =
                 PeerProtocol.request(config.clusterId(), config.memberId(), memberId, kind.path());
         for (ClusterMember member : context.handler().clusterMembers()) {
-            // Tell the receiver that it has run before only if the URL is from the member list. A URL from a flag might
-            // belong to another cluster by mistake.
+            // Send these headers only to a URL in the member list: a URL from a flag might belong to another cluster by
+            // mistake.
             if (member.id() == memberId
                     && member.peerUrls().contains(url)
                     && context.handler().expectsMember(memberId)) {
@@ -254,7 +254,6 @@ final class PeerStream implements StreamRequest.Owner {
         pump();
     }
 
-    /** Sends the queued messages while the stream is writable. */
     private void pump() {
         StreamRequest current = request;
         while (current != null && current.isWritable()) {

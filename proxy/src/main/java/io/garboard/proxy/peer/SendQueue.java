@@ -14,7 +14,7 @@ final class SendQueue {
 
     enum Offer {
         QUEUED,
-        /** The message was dropped for lack of room, and is the first to be dropped since one was last queued. */
+        /** The first of a run of messages that an open queue drops, because it is full or they are too large. */
         DROPPED_FIRST,
         DROPPED
     }
@@ -78,7 +78,6 @@ final class SendQueue {
         return waitingBytes;
     }
 
-    /** Starts accepting messages. */
     synchronized void open() {
         open = true;
         dropping = false;

@@ -6,7 +6,7 @@ import io.garboard.core.raft.Message;
 enum StreamKind {
     /** Carries votes, heartbeats, responses and read index requests. */
     CONTROL("control"),
-    /** Carries messages with entries, and commit notices. */
+    /** Carries append requests, forwarded proposals and commit notices. */
     BULK("bulk");
 
     private final String path;

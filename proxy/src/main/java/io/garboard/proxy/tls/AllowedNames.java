@@ -5,7 +5,7 @@ import java.security.cert.X509Certificate;
 import java.util.List;
 
 /**
- * The names that a trusted certificate must also have. An empty list allows any.
+ * Restricts which trusted certificates are accepted, by the names in them. An empty list allows any name.
  *
  * @param commonNames the subject's common name must be one of these
  * @param hostnames the certificate must be valid for one of these

@@ -44,7 +44,7 @@ final class CertificateChains {
 
     private CertificateChains() {}
 
-    /** The first certificate and its possible issuers, nearest first. The rest of a bundle is dropped. */
+    /** Returns the first certificate and its possible issuers, nearest first, up to the maximum chain length. */
     static List<X509Certificate> chainOfFirst(List<X509Certificate> certificates) {
         List<X509Certificate> chain = new ArrayList<>(certificates.subList(0, 1));
         for (int i = 0; i < chain.size(); i++) {
@@ -129,7 +129,7 @@ final class CertificateChains {
         }
     }
 
-    /** Returns how many intermediates the CA allows below it. Throws if the certificate is not a CA's. */
+    /** Returns how many intermediates the CA allows below it. Throws if its extensions do not allow it to be a CA. */
     static int maxPathLength(X509Certificate ca) throws CertificateException {
         int length = ca.getVersion() < 3 ? MAX_CERTIFICATES : ca.getBasicConstraints();
         boolean[] keyUsage = ca.getKeyUsage();

@@ -27,8 +27,8 @@ final class CertificateHosts {
     }
 
     /**
-     * Checks that the certificate is valid for the host. Unlike Go, falls back to the common name if there are no DNS
-     * SANs, because older Garboard releases accept such certificates.
+     * Checks that the certificate is valid for the host. Unlike in Go, a DNS name may match the common name if there
+     * are no DNS SANs, because older Garboard releases accept such certificates.
      */
     static void checkServer(X509Certificate certificate, String host) throws CertificateException {
         if (covers(certificate, host)) {

@@ -33,7 +33,7 @@ public final class CommonName {
     static @Nullable String of(X509Certificate certificate) throws CertificateException {
         try {
             String name = null;
-            // getRdns() returns the certificate's order, which is the reverse of the string form's.
+            // getRdns() lists the RDNs in the certificate's order, which is the reverse of the string form's.
             for (Rdn part : new LdapName(certificate.getSubjectX500Principal().getName()).getRdns()) {
                 Attribute names = part.toAttributes().get("CN");
                 if (names != null && names.get(names.size() - 1) instanceof String last) {

@@ -6,7 +6,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The TLS settings between members, as in etcd's {@code --peer-*} flags. All files are PEM, and reloaded at runtime.
+ * The TLS settings between members, as in etcd's {@code --peer-*} flags. The files are reloaded at runtime.
  *
  * @param server the listeners' certificate (none without TLS), the trusted CAs, and whether peers need a certificate
  * @param clientCertFile presented on outgoing connections; null, together with {@code clientKeyFile}, to use the
@@ -40,7 +40,7 @@ public record PeerTlsConfig(
         }
     }
 
-    /** Returns whether connecting peers are verified against a CA, so that a certificate authorizes a member. */
+    /** Returns whether peers are verified against a CA in both directions, so a certificate authorizes a member. */
     public boolean trustsCallers() {
         return verifyServers && server.trustedCaFile() != null;
     }

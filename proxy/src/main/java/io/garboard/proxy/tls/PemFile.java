@@ -203,7 +203,7 @@ public final class PemFile {
      * CRL must not replace a complete one.
      */
     private List<byte[]> blocks(String typeSuffix, boolean strict) throws IOException {
-        // Removing the NUL bytes makes UTF-16 files readable, which PowerShell writes.
+        // Remove NUL bytes, so that the UTF-16 files that PowerShell writes can be read.
         String text = new String(content, StandardCharsets.ISO_8859_1).replace("\0", "");
         List<byte[]> blocks = new ArrayList<>();
         // Split END and BEGIN markers that share a line, as after concatenating files without a final newline.
@@ -235,7 +235,7 @@ public final class PemFile {
         return blocks;
     }
 
-    /** Whether text precedes the marker on its line: a CA that is commented out must not be trusted. */
+    /** Whether the marker is commented out, or indented if {@code orIndented}. Such a CA must not be trusted. */
     private static boolean isComment(String text, int marker, boolean orIndented) {
         for (int i = marker - 1; i >= 0 && text.charAt(i) != '\n' && text.charAt(i) != '\r'; i--) {
             char c = text.charAt(i);

@@ -43,7 +43,7 @@ public final class SelfSigned {
      *
      * @param hosts names and addresses that clients use
      * @param validityYears how long a new certificate is valid (etcd's {@code --self-signed-cert-validity})
-     * @throws IOException if the files cannot be written; no usable pair is left behind
+     * @throws IOException if the files cannot be written; no mismatched pair is left behind
      */
     public static TlsConfig findOrCreate(Path directory, List<String> hosts, int validityYears, Instant now)
             throws IOException {

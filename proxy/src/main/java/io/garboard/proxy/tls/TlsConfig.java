@@ -5,13 +5,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * TLS settings that mirror etcd's flags and validation errors. All files are PEM, and reloaded at runtime.
+ * TLS settings that mirror etcd's flags and validation errors. The files are reloaded at runtime.
  *
- * @param certFile the certificate chain, leaf first; {@link #NO_FILE} for a client that presents none
- * @param keyFile the private key in PKCS #8, PKCS #1 or SEC 1; {@link #NO_FILE} if there is no certificate
+ * @param certFile the PEM certificate chain, leaf first; {@link #NO_FILE} for a client that presents none
+ * @param keyFile the PEM private key in PKCS #8, PKCS #1 or SEC 1; {@link #NO_FILE} if there is no certificate
  * @param trustedCaFile the CAs that verify the other side; makes a listener require client certificates, as in etcd
  * @param clientCertAuth whether clients must present a certificate
- * @param clientCrlFile revoked client certificates
+ * @param clientCrlFile the CRL that the other side's certificates are checked against, in PEM or DER
  * @param allowed the names that a client certificate must have
  * @param cipherSuites Go's names, as in etcd; empty for the defaults. TLS 1.3 suites are not configurable
  * @param minVersion the lowest protocol version

@@ -37,7 +37,7 @@ public final class TlsEngine {
         Properties properties = System.getProperties();
         properties.putIfAbsent(ENGINE, "jdk");
         properties.putIfAbsent("jdk.tls.rejectClientInitiatedRenegotiation", "true");
-        // Disable SNI: one certificate serves all names, and the JDK rejects names with underscores.
+        // Make servers ignore SNI: one certificate serves all names, and the JDK rejects names with underscores.
         properties.putIfAbsent("jdk.tls.server.disableExtensions", "server_name");
         // Go sends every certificate in its file, and accepts certificate messages of this size.
         properties.putIfAbsent("jdk.tls.maxHandshakeMessageSize", "262144");
@@ -47,7 +47,7 @@ public final class TlsEngine {
     /** Loads the TLS classes in advance, to speed up the first handshake. */
     public static void preload() {
         try {
-            // This class's initializer runs a self-test, which is the slowest step of a startup with TLS.
+            // Initializing JdkSslServerContext runs a self-test, which is the slowest step of a startup with TLS.
             Class.forName("io.netty.handler.ssl.JdkSslServerContext");
             SSLContext context = SSLContext.getInstance("TLS");
             context.init(null, new TrustManager[0], null);

@@ -45,7 +45,7 @@ final class UnnamedCertificate extends X509Certificate {
     private final X500Principal issuer;
     private final X500Principal subject;
 
-    /** @throws CertificateException if the certificate is malformed, or has both a subject and an issuer */
+    /** Parses a DER certificate. Throws if it is malformed, or has both a subject and an issuer. */
     UnnamedCertificate(byte[] encoded, CertificateFactory jdk) throws CertificateException, IOException {
         ASN1Primitive whole = ASN1Primitive.fromByteArray(encoded);
         ASN1Encodable[] parts = elements(whole);

@@ -41,7 +41,7 @@ final class ArmeriaPipeline {
         }
     }
 
-    /** Runs {@code next} at once, or after the first bytes on a port that serves both TLS and plaintext. */
+    /** Runs {@code next} at once or, if the port serves both TLS and plaintext, when the first bytes have arrived. */
     void afterTlsDetection(ChannelPipeline pipeline, Runnable next) {
         if (pipeline.get(tlsDetection) == null) {
             next.run();

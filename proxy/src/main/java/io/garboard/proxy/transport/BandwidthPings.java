@@ -23,7 +23,7 @@ final class BandwidthPings {
     /** How many initial pings are acknowledged at once, because grpc-go averages its first RTT samples. */
     static final int PROMPT_ACKS = 10;
 
-    /** Sending this many bytes since a ping ends the delay of its ACK. A quarter of the client's initial window. */
+    /** A delayed ACK is sent once this many bytes have been sent since the ping: 1/4 of a client's initial window. */
     static final int BUSY_BYTES = 16 << 10;
 
     static final long DELAY_MILLIS = 200;
@@ -47,7 +47,7 @@ final class BandwidthPings {
         this.acknowledge = acknowledge;
     }
 
-    /** Call with every outbound HTTP/2 buffer. Returns true for an acknowledgement to drop now and resend later. */
+    /** Call with every outbound buffer. Returns true for an ACK that the caller must drop; it is resent later. */
     boolean withholds(ByteBuf bytes) {
         if (frameBytesLeft == 0 && bytes.equals(ACK)) {
             return delays();

@@ -11,7 +11,8 @@ import java.util.concurrent.atomic.AtomicLong;
 /**
  * Tracks the bytes buffered by all connections against {@code --max-buffer-bytes}. Each byte counts once: as an unsent
  * response, a queued request, or the reservation of an admitted {@linkplain Uploads large request}. The totals are
- * separate, so requests never delay a read, and responses never cause a write to be refused. Thread-safe.
+ * separate, so buffered requests do not delay reads, and buffered responses do not keep writes from running.
+ * Thread-safe.
  */
 final class BufferedBytes {
 
@@ -25,7 +26,7 @@ final class BufferedBytes {
 
     final Reservations uploads;
 
-    /** Extra memory for the large requests of senders that have proved fast, so that slow ones cannot delay them. */
+    /** A second budget for the large requests of clients that send quickly, so that slow ones cannot delay them. */
     final Reservations fastUploads;
 
     BufferedBytes(long max) {
@@ -62,7 +63,7 @@ final class BufferedBytes {
         return responseBytes.get() >= max;
     }
 
-    /** Returns whether the buffered responses, without the one just added, have reached twice the limit. */
+    /** Returns whether the buffered response bytes, minus {@code addedBytes}, have reached twice the limit. */
     boolean isAtHardLimitWithout(long addedBytes) {
         return (responseBytes.get() - addedBytes) / 2 >= max;
     }

@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Limits the concurrent requests of one connection, and queues the rest in order. Confined to the event loop. */
 public final class CallQueue {
-    /** The limit on a connection's running requests, so it cannot fill the server's shared queues of about 10,000. */
+    /** The limit on a connection's running requests, so it cannot fill the server's queues (about 10,000 entries). */
     private static final int MAX_RUNNING = 1_000;
 
     private static final long MAX_RUNNING_BYTES = 16 << 20;
@@ -29,14 +29,14 @@ public final class CallQueue {
         /** The bytes charged to the connection while the request is queued. */
         private int heldBytes;
 
-        /** Queues a large request for memory, which may be granted at once. Returns false if too many are waiting. */
+        /** Reserves memory for a large request, now or when some is free. Returns false if the request cannot queue. */
         public boolean awaitUpload(int requestBytes, Uploads.Sender sender) {
             Uploads.Upload begun = connection.uploads.new Upload(requestBytes, sender);
             upload = begun;
             return connection.mayBeginUpload() && begun.enqueue();
         }
 
-        /** Reports that a large request, while waiting for memory, has received {@code bytes} in {@code nanos}. */
+        /** Reports that {@code bytes} of a large request have arrived in {@code nanos}, while it waits for memory. */
         public void uploading(long bytes, long nanos) {
             if (upload != null) {
                 upload.received(bytes, nanos);

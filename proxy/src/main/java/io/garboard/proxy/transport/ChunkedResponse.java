@@ -49,8 +49,8 @@ public final class ChunkedResponse {
     /**
      * Sends a chunk, and takes ownership of it.
      *
-     * <p>The chunk is charged to the connection until Armeria has consumed it. The flow controller counts it only after
-     * the headers have been sent, and until then thousands of streams could each hold an uncounted chunk.
+     * <p>A large chunk is charged to the connection until Armeria has consumed it. The flow controller counts it only
+     * after the headers have been sent, and until then thousands of streams could each hold an uncounted chunk.
      */
     public void send(HttpData chunk) {
         int sizeBytes = chunk.length();

@@ -26,7 +26,7 @@ public final class ClientConnection implements ResponseRoom {
 
     private static final AttributeKey<ClientConnection> KEY = AttributeKey.valueOf(ClientConnection.class, "client");
 
-    /** A connection that buffers less than this may still queue requests and run small reads at the global limit. */
+    /** Below this many buffered bytes, a connection's requests and small reads are exempt from the global limit. */
     private static final long LOW_WATER_BYTES = 64 << 10;
 
     private static final long SOCKET_BACKLOG_BYTES = 256 << 10;
@@ -57,12 +57,12 @@ public final class ClientConnection implements ResponseRoom {
     private long retainedBytes;
     /** The bytes received on streams whose handlers have not asked for the next request yet. */
     private long unreadBytes;
-    /** The bytes granted to response chunks that exceed their stream's flow-control window. */
+    /** The bytes reserved by {@link #beginReadAhead}, for response chunks beyond a stream's flow-control window. */
     private long readAheadBytes;
 
-    /** Responses queued for the event loop. */
+    /** The bytes of finished responses that have not reached the flow controller yet. Small ones are not counted. */
     private final AtomicLong createdBytes = new AtomicLong();
-    /** Responses waiting for the client's flow-control window. Written by the event loop. */
+    /** The response bytes that wait for the client's flow-control window. Written by the event loop. */
     private volatile long unsentBytes;
     /**
      * The size of the largest response since the buffers last drained. Reads of few rows do not count it against the
@@ -123,7 +123,7 @@ public final class ClientConnection implements ResponseRoom {
         advanceLater();
     }
 
-    /** Whether the outbound buffer is large enough for its progress to be monitored. */
+    /** Returns whether so many bytes wait for the socket that the progress of writes should be monitored. */
     static boolean hasSocketBacklog(Channel channel) {
         return socketQueueBytes(channel) > SOCKET_BACKLOG_BYTES;
     }
@@ -204,15 +204,14 @@ public final class ClientConnection implements ResponseRoom {
         return fits;
     }
 
-    /** Undoes {@link #retain}. */
     public void releaseRetained(long bytes) {
         retainedBytes -= bytes;
         release(bytes);
     }
 
     /**
-     * Tries to reserve room for a response chunk that exceeds its stream's flow-control window. Such chunks may use
-     * half of the limit, which leaves the rest to other reads.
+     * Tries to reserve room for a response chunk that exceeds its stream's flow-control window. This fails beyond half
+     * of the connection's limit or of the global one, which leaves the rest to other reads.
      */
     public boolean beginReadAhead(int chunkBytes) {
         boolean fits = Math.max(readAheadBytes, unsentBytes) + chunkBytes <= maxBytes / 2
@@ -221,12 +220,11 @@ public final class ClientConnection implements ResponseRoom {
         return fits;
     }
 
-    /** Undoes {@link #beginReadAhead}. */
     public void endReadAhead(int chunkBytes) {
         readAheadBytes -= chunkBytes;
     }
 
-    /** Returns whether streams that the client has stopped reading hold so many bytes that new reads must wait. */
+    /** Returns whether {@code pausedBytes}, held by streams that the client is not reading, delay other reads. */
     boolean areReadsHeldUpBy(long pausedBytes) {
         return globalBuffers.isFullOfResponses()
                 ? pausedBytes >= maxBytes / 4
@@ -268,7 +266,7 @@ public final class ClientConnection implements ResponseRoom {
                 && (!globalBuffers.isFullOfResponses() || (!isLong && waitingBytes < LOW_WATER_BYTES)));
     }
 
-    /** Returns the buffered response bytes, excluding the largest response unless the new read may return many rows. */
+    /** Returns the buffered response bytes. The largest response counts only for a read that may return many rows. */
     private long waitingBytes(boolean isLong) {
         return createdBytes.get() + unsentBytes + socketQueueBytes(channel) - (isLong ? 0 : largestResponseBytes);
     }
@@ -291,9 +289,9 @@ public final class ClientConnection implements ResponseRoom {
 
     /**
      * Returns whether a finished response may be buffered until it is sent. This check is needed because requests are
-     * admitted before their response size is known. A large response is refused at twice the global limit. A write's
-     * response is also refused at twice the connection's limit, since 1,000 writes that return rows may run at once.
-     * Tiny responses are always kept.
+     * admitted before their response size is known. A response of 64 KiB or more is refused once buffered responses
+     * reach twice the global limit. A write's response is also refused once they reach twice the connection's limit,
+     * since 1,000 writes that return rows may run at once. Responses below 4 KiB are always kept.
      */
     public boolean mayKeep(long responseBytes, boolean ofWrite) {
         if (responseBytes < SMALL_RESPONSE_BYTES) {
@@ -368,8 +366,8 @@ public final class ClientConnection implements ResponseRoom {
     }
 
     /**
-     * Returns whether significant request memory is held until the client sends more, or reads its responses. Queued
-     * and retained requests do not count, because they wait for the member.
+     * Returns whether significant request memory cannot be freed until the client sends more, or reads its responses.
+     * Queued and retained requests do not count, because they wait for the member.
      */
     boolean hasRequestsWaitingOnClient() {
         long owedBytes = (calls.isEmpty() ? requestBytes - retainedBytes : 0) + (responseBytes() > 0 ? unreadBytes : 0);
@@ -410,8 +408,8 @@ public final class ClientConnection implements ResponseRoom {
             globalBuffers.waitingReads.decrementAndGet();
             waitingReads.remove().retry.run();
         }
-        // Sending a response or closing calls advance() again. Only the global limit needs a wakeup: other connections
-        // may already have taken the memory that was freed.
+        // If only the global limit blocks the next read, ask to be woken, since other connections must free that
+        // memory. Otherwise, advance() runs again when this connection sends a response or closes.
         if (!closing && !waitingReads.isEmpty() && waitingBytes(waitingReads.element().isLong) < maxBytes) {
             globalBuffers.await(this);
         }

@@ -60,8 +60,8 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
     private static final long CLOSE_GRACE_MILLIS = 200;
 
     /**
-     * How long the calls of a closed HTTP/1.1 connection stay subject to its limits. Armeria aborts them only one
-     * second after the close ({@code HttpServerHandler.channelInactive}).
+     * How long the calls of a closed HTTP/1.1 connection stay subject to its limits. Armeria does not abort them until
+     * one second after the close ({@code HttpServerHandler.channelInactive}).
      */
     private static final long HTTP1_ABORT_MILLIS = 2_000;
 
@@ -172,7 +172,7 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
                 .schedule(this::closeUnlessEstablished, connections.limits().establishMillis(), TimeUnit.MILLISECONDS);
     }
 
-    // ---- eviction and shutdown, which any thread may request ----
+    // ---- eviction and shutdown ----
 
     private void closeUnlessEstablished() {
         if (!established) {
@@ -238,7 +238,7 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
         }
     }
 
-    /** Thread-safe. */
+    /** Schedules {@link #close()} on the event loop. Thread-safe. */
     void closeLater() {
         channel.eventLoop().execute(() -> close());
     }
@@ -309,7 +309,7 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
 
     /** Records the current number of open HTTP/1.1 requests. */
     void http1Requests(int open) {
-        // The order of these writes matters: a shutdown must see the first request as either expected or open.
+        // Keep this order, so that a shutdown always finds either expectsCalls() or hasOpenCalls() true.
         http1Requests = open;
         established = true;
     }

@@ -62,12 +62,12 @@ public final class EventLoops {
         return group.shutdownGracefully(0, 1, SECONDS).awaitUninterruptibly(2, SECONDS);
     }
 
-    /** Starts one thread that accepts connections. It shuts down without a quiet period. */
+    /** Starts one thread that accepts connections. With epoll or NIO, it shuts down without a quiet period. */
     public static EventLoopGroup acceptor(String name) {
         return acceptor(name, socket -> {});
     }
 
-    /** Starts an acceptor thread, and passes its listening socket, which Armeria hides, to {@code sockets}. */
+    /** Starts an acceptor. With epoll or NIO, {@code sockets} receives the listening socket, which Armeria hides. */
     public static EventLoopGroup acceptor(String name, Consumer<Channel> sockets) {
         IoHandlerFactory handlers = handlers();
         EventLoopGroup group = handlers == null
@@ -82,7 +82,7 @@ public final class EventLoops {
         for (EventExecutor loop : group) {
             ProcessThreads.retryStart(name, () -> loop.execute(() -> {}));
             StallDetector stalls = new StallDetector(name).register();
-            // Keep one unit of work pending at all times, so that a loop that runs no probe counts as stalled.
+            // The detector ignores a loop without work, so keep one task begun. Each probe then counts as progress.
             stalls.begin();
             Runnable probe = () -> {
                 stalls.begin();

@@ -21,7 +21,6 @@ final class ForgivingFlowController implements Http2RemoteFlowController {
     /** Observes a connection's flow-controlled writes. A large response is written in several parts. */
     interface WriteObserver {
 
-        /** Called when bytes are queued for writing. */
         void queued(int sizeBytes);
 
         /** Called when queued bytes have been written, or discarded with their stream. */
@@ -34,7 +33,7 @@ final class ForgivingFlowController implements Http2RemoteFlowController {
     private final Http2RemoteFlowController delegate;
     private final WriteObserver observer;
 
-    /** The queued payloads to reclaim if the client stalls: large ones, and those that exceed their stream's window. */
+    /** The queued payloads that are monitored for stalls: large ones, and those that exceed their stream's window. */
     private final Set<TrackedPayload> held = new LinkedHashSet<>();
 
     ForgivingFlowController(Http2RemoteFlowController delegate, WriteObserver observer) {
@@ -50,12 +49,12 @@ final class ForgivingFlowController implements Http2RemoteFlowController {
         delegate.addFlowControlled(stream, added);
     }
 
-    /** Counts one more blocked stall check for each tracked payload whose stream has no flow-control window left. */
+    /** Records which monitored payloads are blocked by flow control right now. Call once per periodic stall check. */
     void countBlocked() {
         held.forEach(each -> each.blockedChecks += windowSize(each.stream) <= 0 ? 1 : 0);
     }
 
-    /** Returns the unsent bytes of each stream that has been blocked for {@code checks} stall checks, oldest first. */
+    /** Returns, by stream and oldest first, the bytes that at least {@code checks} stall checks have found blocked. */
     Map<Http2Stream, Long> blockedFor(int checks) {
         Map<Http2Stream, Long> bytes = new LinkedHashMap<>();
         held.stream()
@@ -75,7 +74,7 @@ final class ForgivingFlowController implements Http2RemoteFlowController {
         private boolean large;
         private int blockedChecks;
 
-        /** The bytes still counted as queued. A merge after a failed write makes {@code payload.size()} too low. */
+        /** The bytes not yet reported as dequeued. {@code payload.size()} is too low if merged after a failed write. */
         private int countedBytes;
 
         TrackedPayload(Http2Stream stream, FlowControlled payload) {

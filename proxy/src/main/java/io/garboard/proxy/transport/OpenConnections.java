@@ -29,7 +29,7 @@ public final class OpenConnections {
     /** Headroom in Armeria's own connection limit, for evicted connections that are still closing. */
     private static final int CLOSING_HEADROOM = 64;
 
-    /** One eviction closes up to 1/16 of all connections, because finding the idle ones takes a full scan. */
+    /** Idle connections are evicted in batches of up to 1/16 of all connections, as finding them takes a full scan. */
     private static final int EVICTION_DIVISOR = 16;
 
     private static final long POLL_MILLIS = 10;
@@ -85,7 +85,7 @@ public final class OpenConnections {
 
     /**
      * Returns the bytes to charge to the heap budget. If the operator has set the connection limit, the charge for
-     * connections is capped: it can cause new keys to be refused, but not new watchers or updates.
+     * connections is capped, so that they can make the member refuse new etcd keys, but not new watchers or updates.
      */
     private long chargedBytes() {
         long bytes = open.size() * CONNECTION_BYTES;
@@ -152,8 +152,8 @@ public final class OpenConnections {
     }
 
     /**
-     * Returns whether the new connection may slightly exceed the heap budget for connections. This requires that its
-     * host has few connections to that port, and lets an operator connect to a full member.
+     * Returns whether the new connection may slightly exceed the heap budget for connections, so that an operator can
+     * still connect to a full member. Only a host with few connections to that port may do so.
      */
     private boolean mayUseReserve(ConnectionGuard newest) {
         return open.size() <= limits.maxConnections()
@@ -219,7 +219,7 @@ public final class OpenConnections {
         streams.addAndGet(change);
     }
 
-    /** Returns whether the global stream limit is reached, and {@code streamCount} exceeds a connection's fair share. */
+    /** Returns whether the global stream limit or heap budget is reached, and the count exceeds a fair share. */
     boolean isTooManyStreams(int streamCount) {
         int max = heap.admitsClient() ? limits.allStreams() : Math.min(limits.allStreams(), streams.get());
         return streams.get() >= max && streamCount > max / Math.max(1, open.size());
@@ -251,14 +251,14 @@ public final class OpenConnections {
     }
 
     /**
-     * Waits, after {@link #goAway}, until no more calls can arrive and all responses are sent. Returns false if calls
-     * are still open at the deadline.
+     * Waits, after {@link #goAway}, until clients have acknowledged it (for up to two seconds) and all responses are
+     * sent. Returns false if calls are still open at the deadline.
      */
     public boolean awaitSent(long deadlineNanos) throws InterruptedException {
         Set<ConnectionGuard> wereSending = new HashSet<>();
         long sendingNanos = System.nanoTime();
         while (true) {
-            // Read this before the open calls: each call arrives before its client acknowledges GOAWAY.
+            // Read this before hasOpenCalls(), or a call that arrives just before the GOAWAY ACK could be missed.
             boolean expectsCalls = System.nanoTime() - stoppingNanos < ACKNOWLEDGE_NANOS
                     && open.stream().anyMatch(ConnectionGuard::expectsCalls);
             List<ConnectionGuard> sending =

@@ -17,7 +17,7 @@ import java.util.List;
  */
 final class OpenStreams extends Http2ConnectionAdapter {
 
-    /** A connection may open this many streams despite the global limit. Also the step for reporting its count. */
+    /** The streams per connection that are exempt from the global limit. Counts are reported in steps of this size. */
     private static final int FEW_STREAMS = 64;
 
     private static final int CLOSE_BATCH_SIZE = 64;
@@ -76,8 +76,8 @@ final class OpenStreams extends Http2ConnectionAdapter {
     }
 
     /**
-     * Returns the received bytes that open streams have not consumed, or 0 if the connection's count is below
-     * {@code thresholdBytes}. That count is only an upper bound, because it includes cancelled streams.
+     * Returns the received bytes that open streams have not consumed. As a shortcut, returns 0 if Netty's total for the
+     * connection is below {@code thresholdBytes}. That total is only an upper bound: it includes cancelled streams.
      */
     long unreadBytes(long thresholdBytes) {
         Http2LocalFlowController flow = connection.local().flowController();

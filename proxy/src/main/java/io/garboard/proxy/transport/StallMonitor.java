@@ -11,14 +11,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Takes memory back from a client that has stopped reading or sending, when others need it or the member stops. It first ends the calls that hold the
- * memory. It closes the connection only later, so that a client that merely pauses keeps its watches. Confined to the event loop.
+ * Takes memory back from a client that has stopped reading or sending, when other calls need it or the member stops.
+ * Where possible, it first ends the calls that hold the memory. It closes the connection only after a longer stall, so
+ * that a client that merely pauses keeps its watches. Confined to the event loop.
  */
 final class StallMonitor {
 
     private static final Logger LOG = LoggerFactory.getLogger(StallMonitor.class);
 
-    /** A client with data outstanding is stalled if it transfers fewer bytes than this between two checks. */
+    /** A client that holds significant memory is stalled if it transfers fewer bytes than this between two checks. */
     static final int STALLED_BYTES = 64 << 10;
 
     // How many consecutive checks must find a client stalled before its calls are ended, or its connection is closed.
@@ -67,8 +68,8 @@ final class StallMonitor {
     }
 
     /**
-     * Checks whether the client has stalled, and reclaims its memory if needed. Call about once a second. Time in which
-     * the server has paused reading counts against the client only if responses pile up at its socket.
+     * Checks whether the client has stalled, and reclaims its memory if needed. Call about once a second. While the
+     * server itself has paused reading, the check is skipped, unless responses pile up at the socket.
      */
     void check(long nowNanos, boolean stopping) {
         // Skip the checks that piled up while the event loop was blocked.
@@ -102,7 +103,7 @@ final class StallMonitor {
                     heldBytes);
         }
         boolean needsRequests = stopping || globalBuffers.isFullOfRequests();
-        // Unread responses also hold up the client's queued requests.
+        // Unread responses matter when request memory is short too, since they hold up the client's queued requests.
         boolean needsResponses = needsRequests || globalBuffers.isFullOfResponses();
         if ((needsResponses && unreadChecks >= CHECKS_TO_CLOSE && client.responseBytes() >= STALLED_BYTES)
                 || (needsRequests && unfinishedChecks >= CHECKS_TO_CLOSE && client.hasRequestsWaitingOnClient())) {
@@ -120,7 +121,8 @@ final class StallMonitor {
             return 0;
         }
         responses.countBlocked();
-        // Paused streams and watches get the longer timeout: a slow reader may take seconds to refill its window.
+        // Streams that are blocked by flow control, and watches, get the longer timeout, because a slow reader may take
+        // seconds to reopen its window.
         Map<Http2Stream, Long> paused = responses.blockedFor(CHECKS_TO_CLOSE);
         int ended = 0;
         if (globalBuffers.isFullOfResponses()) {

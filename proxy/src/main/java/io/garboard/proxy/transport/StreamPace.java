@@ -17,7 +17,7 @@ final class StreamPace {
     /** How many requests a connection may start before it yields. A small write request takes about 20 µs. */
     static final int REQUESTS_PER_TURN = 64;
 
-    /** The reduced number of requests per turn, used while other connections wait or this one is backlogged. */
+    /** The requests per turn of a backlogged connection, and in a socket read's first turn while others wait. */
     static final int REDUCED_REQUESTS_PER_TURN = 8;
 
     private static final byte[] PREFACE = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(StandardCharsets.US_ASCII);

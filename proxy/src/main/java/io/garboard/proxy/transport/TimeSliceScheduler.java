@@ -8,8 +8,8 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Time-slices the expensive work of an event loop's connections. Each task takes a few milliseconds at most, and the
- * loop polls for I/O between slices. A light client therefore does not wait for heavy ones, however many there are.
- * Confined to the event loop.
+ * loop polls for I/O between slices. A light client therefore waits for about one slice, however many heavy ones there
+ * are. Confined to the event loop.
  */
 final class TimeSliceScheduler {
 

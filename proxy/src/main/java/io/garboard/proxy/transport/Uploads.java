@@ -24,7 +24,7 @@ public final class Uploads {
     /** The initial flow-control window of a stream. A larger request takes a second round trip. */
     public static final int WINDOW_BYTES = 128 << 10;
 
-    /** A client that fills a stream's window in this time counts as fast: a maximal request takes about a second. */
+    /** A client that fills a stream's window within this time is fast: it would send 1.5 MiB in about a second. */
     private static final long FAST_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     /** Caps a connection's admitted large requests below {@link CallQueue}'s limit, to leave room for small ones. */
@@ -40,7 +40,7 @@ public final class Uploads {
     private long admittedBytes;
     private long admissionsSeen;
 
-    /** Whether one waiting request has filled its window quickly, which marks the whole connection as fast. */
+    /** Whether all waiting requests may use {@link BufferedBytes#fastUploads}, because one has arrived quickly. */
     private boolean fast;
 
     Uploads(ClientConnection connection, BufferedBytes globalBuffers, long connectionBytes) {
@@ -74,7 +74,7 @@ public final class Uploads {
             this.sender = sender;
         }
 
-        /** Queues the request for memory, which may be granted at once. Returns false if too many are waiting. */
+        /** Reserves memory for the request, now or when some is free. Returns false if too many are waiting. */
         boolean enqueue() {
             if (waiting.size() >= waitingMax) {
                 return false;
@@ -132,8 +132,8 @@ public final class Uploads {
     }
 
     /**
-     * Returns whether this client is still sending an admitted request, while other connections wait for the main
-     * upload budget, which has granted nothing since the previous call. Otherwise a slow client does no harm.
+     * Returns whether this client holds up other connections: it is still sending an admitted request, they wait for
+     * {@link BufferedBytes#uploads}, and that budget has granted no reservation since the previous call.
      */
     boolean keepsOthersWaiting() {
         long before = admissionsSeen;
@@ -141,7 +141,7 @@ public final class Uploads {
         return admissionsSeen == before && isAnyArriving() && globalBuffers.uploads.keepsOthersWaiting(connection);
     }
 
-    /** Ends the partly received calls, and the queued ones, which would stall next. Returns how many were ended. */
+    /** Ends the calls whose request is arriving, and the waiting ones, which would stall too. Returns their number. */
     int evict() {
         List<Upload> evicted = new ArrayList<>(waiting);
         evicted.addAll(arriving);

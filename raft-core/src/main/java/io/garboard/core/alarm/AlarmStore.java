@@ -26,7 +26,7 @@ public final class AlarmStore {
     private static final Comparator<AlarmMember> ORDER = Comparator.comparingInt(AlarmMember::getAlarmValue)
             .thenComparing(AlarmMember::getMemberID, Long::compareUnsigned);
 
-    /** An immutable list, sorted by {@link #ORDER}, without duplicates. There are never more than a few alarms. */
+    /** An immutable list, sorted by {@link #ORDER}, without duplicates. It is expected to hold only a few alarms. */
     private volatile List<AlarmMember> raised = List.of();
 
     /** Replaces all alarms with those in {@code view}. Call before any entry is applied, or on the apply loop. */
@@ -47,7 +47,7 @@ public final class AlarmStore {
      * Executes an alarm request from the log. Call on the apply loop.
      *
      * @return the alarms for the response: the matching ones for GET, the raised one for ACTIVATE (even if it was
-     *     already raised), or the cleared one for DEACTIVATE
+     *     already raised), or the cleared one for DEACTIVATE; empty if there is no such alarm
      */
     public List<AlarmMember> apply(AlarmRequest request, RowWriter rows) {
         AlarmMember alarm = AlarmMember.newBuilder()
@@ -93,7 +93,6 @@ public final class AlarmStore {
                 : all.stream().filter(alarm -> alarm.getAlarm() == type).toList();
     }
 
-    /** Returns whether any member has raised an alarm of this type. */
     public boolean isRaised(AlarmType type) {
         List<AlarmMember> all = raised;
         for (int i = 0; i < all.size(); i++) {

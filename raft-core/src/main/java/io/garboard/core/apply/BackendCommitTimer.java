@@ -31,7 +31,7 @@ final class BackendCommitTimer {
     private final long checkNanos;
     private final boolean commitsEarly;
 
-    /** No pending row of the current batch was written before this time. */
+    /** When the commit interval started: at the last commit, or at the last check that found no pending rows. */
     private long pendingSinceNanos;
 
     private long nextCheckNanos;

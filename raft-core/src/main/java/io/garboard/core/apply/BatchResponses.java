@@ -37,7 +37,7 @@ final class BatchResponses {
         this.warnedNanos = nanoClock.getAsLong() - WARNING_NANOS;
     }
 
-    /** Returns the read budget for the next command's response. It allows no reads if {@code pending} is null. */
+    /** Returns the budget for reading the next response's data. If no client waits, the budget allows no reads. */
     ResponseBudget budget(@Nullable PendingCommand pending) {
         if (pending == null) {
             commandsWithoutCaller++;

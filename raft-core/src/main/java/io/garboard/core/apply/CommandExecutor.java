@@ -83,7 +83,7 @@ final class CommandExecutor {
     /**
      * Executes a command.
      *
-     * @param term the log entry's term; a command that a leader restricted to another term fails
+     * @param term the log entry's term; the command fails if its {@code onlyInTerm} names a different one
      * @param budget limits the reads that only the response needs; it never affects the state
      * @throws StorageException if the backend failed: the member must stop, since the command may be half executed
      */
@@ -114,8 +114,8 @@ final class CommandExecutor {
             case CLUSTER_VERSION -> {
                 ClusterVersion agreed = command.getClusterVersion();
                 if (members.commandFormat() < CommandFormat.THIRD && agreed.getCommandFormat() >= CommandFormat.THIRD) {
-                    // Backups could not be recorded before this command format. Any stored record of backups therefore
-                    // came from a restore, which an older release may not have flagged.
+                    // Older command formats cannot record backups, so any stored backup lineage came from a restore.
+                    // Mark it as restored, which an older release may not have done.
                     lineage.markRestored();
                 }
                 members.agree(agreed.getVersion(), agreed.getCommandFormat());
@@ -153,8 +153,8 @@ final class CommandExecutor {
     }
 
     /**
-     * Returns the error if an alarm forbids the command, or null. CORRUPT forbids changes to keys and leases; NOSPACE
-     * forbids their growth, as {@link QuotaStore#refuses} decides.
+     * Returns the error if an alarm forbids the command, or null. CORRUPT forbids key commands, lease grants and
+     * revocations. NOSPACE forbids those puts, transactions and grants that {@link QuotaStore#refuses}.
      */
     private @Nullable EtcdError refusal(Command command) {
         boolean corrupt = alarms.isRaised(AlarmType.CORRUPT);
@@ -190,7 +190,7 @@ final class CommandExecutor {
             case DELETE_RANGE -> rights.deleteRange(command.getDeleteRange());
             case TXN -> rights.txn(command.getTxn());
             case LEASE_REVOKE -> rights.writeKeysOf(command.getLeaseRevoke().getID());
-            // The service has checked any permission for these before proposing. AUTH_CHANGE checks its own.
+            // Any permission that these need is checked before they are proposed or, for AUTH_CHANGE, by AuthStore.
             case COMPACTION,
                     LEASE_GRANT,
                     LEASE_CHECKPOINT,

@@ -34,7 +34,7 @@ public final class PendingCommand implements Proposal {
         this.callback = callback;
     }
 
-    /** Binds a command to a callback, which must accept the response type that {@link CommandExecutor} gives it. */
+    /** Binds a command to a callback. {@code T} must be the type that {@link CommandExecutor} returns for it. */
     @SuppressWarnings("unchecked") // the kind of the command decides the type of its response
     public static <T extends MessageLite> PendingCommand of(
             RequestContext context, Command command, boolean vital, ResponseCallback<T> callback) {

@@ -81,7 +81,7 @@ final class ScheduledCompactions {
             storage.rotateIfIdle();
         }
         nextStepNanos = nanoClock.getAsLong() + intervalNanos;
-        // The background scan may still find rows, so poll again, unless a zero interval would make that spin.
+        // A background scan may still find rows to delete, so check again, unless a zero interval would busy-loop.
         return more || (intervalNanos > 0 && store.isCompacting()) ? intervalNanos : Long.MAX_VALUE;
     }
 

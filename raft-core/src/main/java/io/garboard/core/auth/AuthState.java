@@ -52,7 +52,7 @@ public final class AuthState {
         return enabled;
     }
 
-    /** Returns the auth revision, which grows with each change of users or roles, and when auth is disabled. */
+    /** Returns the auth revision. Each change of users or roles increments it, and so does turning auth off. */
     public long revision() {
         return revision;
     }

@@ -24,7 +24,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The replicated users and roles, and the issued tokens. Only the apply loop changes them; any thread may read them.
+ * The replicated users and roles. Only the apply loop changes them and registers tokens; any thread may read them.
  *
  * <p>Rows have etcd's format: table {@code auth} has {@code authEnabled} (one byte) and {@code authRevision} (8 bytes,
  * big-endian); {@code authUsers} and {@code authRoles} map names to {@code authpb.User} and {@code authpb.Role}.

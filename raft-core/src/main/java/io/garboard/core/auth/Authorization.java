@@ -51,7 +51,7 @@ public final class Authorization implements WatchPermissions {
     }
 
     /**
-     * Identifies a request's caller by its token, or else by the client certificate of its connection.
+     * Identifies a request's caller by its token, or else by its client certificate. Internal requests run as root.
      *
      * @return the caller; {@link AuthInfo#ANONYMOUS} without credentials or if auth is disabled; or INVALID_AUTH_TOKEN
      */

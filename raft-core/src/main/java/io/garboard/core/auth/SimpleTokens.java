@@ -62,7 +62,7 @@ public final class SimpleTokens {
         return letters + DOT + index;
     }
 
-    /** Returns the log index in a token, or -1 if the token is malformed. */
+    /** Returns the log index that follows the token's dot, or -1 if there is no valid one. */
     static long indexOf(String token) {
         int dot = token.indexOf(DOT);
         int digits = token.length() - dot - 1;

@@ -48,9 +48,9 @@ final class ChangeFiles {
     }
 
     /**
-     * Detects an incremental backup from releases 682fa369 and e2e8ca05, which wrote no marker, by its missing rows. A
-     * full snapshot has a row for every revision after its last compaction. An incremental backup has no rows up to
-     * that compaction, and may start later.
+     * Detects an unmarked incremental backup, as releases 682fa369 and e2e8ca05 wrote them, by its missing rows. A full
+     * snapshot has a row for every revision after its last compaction. An incremental backup has no rows up to that
+     * compaction, and may also lack the first revisions after it.
      */
     private static boolean lacksRows(SavedState state) throws IOException {
         long compacted = Math.max(

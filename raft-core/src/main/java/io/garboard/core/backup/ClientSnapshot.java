@@ -51,15 +51,15 @@ final class ClientSnapshot implements SnapshotStream {
 
     private static final int TURN_BYTES = 4 * CHUNK_BYTES;
     /**
-     * The pause before the next read task, per log entry applied since the previous one. This makes the snapshot yield
-     * to heavy write load, where an entry holds about a millisecond of writes. Occasional writes cause few pauses.
+     * How long the next read task is delayed for each log entry applied since the previous task. The snapshot thus
+     * yields to heavy write load, where an entry holds about a millisecond of writes, but rarely pauses otherwise.
      */
     private static final long PAUSE_NANOS_PER_ENTRY = TimeUnit.MILLISECONDS.toNanos(1);
 
     private static final long PAUSE_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(5);
     /** How often to check whether the backend has committed the entries that the snapshot must include. */
     private static final long COMMIT_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
-    /** The timeout for a client that takes no data. Its open view keeps the backend from reusing space. */
+    /** How long a client may go without polling. The snapshot's open view keeps the backend from reusing space. */
     private static final int IDLE_SECONDS_MAX = 600;
 
     private static final long SECOND_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -113,7 +113,7 @@ final class ClientSnapshot implements SnapshotStream {
         this.faults = faults;
         this.appliedIndex = appliedIndex;
         this.indexBefore = appliedIndex.getAsLong();
-        // A write is acknowledged before appliedIndex covers it, so also consult the storage's index.
+        // A write may be acknowledged before appliedIndex reaches its entry, so also use the storage's index.
         this.requiredIndex = Math.max(indexBefore, storage.applied().index());
         this.afterRevision = afterRevision;
         this.storageVersion = storageVersion;
@@ -273,7 +273,7 @@ final class ClientSnapshot implements SnapshotStream {
         onReady.run();
     }
 
-    /** Aborts a read because the backend is being replaced, which waits for all its views to close. */
+    /** Thrown to abort a read when the backend is being replaced. The replacement waits for all views to close. */
     private static final class BackendReplacedException extends IOException {
         private static final long serialVersionUID = 1;
     }
@@ -351,7 +351,7 @@ final class ClientSnapshot implements SnapshotStream {
         SnapshotInfo read = SnapshotInfoReader.read(measured.view);
         synchronized (this) {
             info = read;
-            // The newest rows may have been tombstones that a compaction removed.
+            // The last row can be older than the compaction, if that removed newer tombstones.
             revision = Math.max(measured.rows.lastRevision(), compactRevision);
         }
         LOG.atLevel(afterRevision == 0 ? Level.INFO : Level.DEBUG)

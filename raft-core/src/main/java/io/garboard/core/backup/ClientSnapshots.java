@@ -39,7 +39,7 @@ public final class ClientSnapshots implements AutoCloseable {
      *
      * @param appliedIndex supplies the applied index; the snapshot includes all entries applied at the time of the call
      * @param afterRevision see {@link io.garboard.core.service.BackupService#changesAfter}
-     * @param onReady called on any thread when there is something to poll
+     * @param onReady called on any thread when there may be something to poll
      */
     public SnapshotStream open(LongSupplier appliedIndex, long afterRevision, Runnable onReady) {
         return open(appliedIndex, afterRevision, "", onReady);
@@ -65,7 +65,7 @@ public final class ClientSnapshots implements AutoCloseable {
         }
     }
 
-    /** Aborts all open snapshots, and waits for the worker to close their views. */
+    /** Aborts all open snapshots, and waits up to a minute for the worker to close their views. */
     @Override
     public void close() {
         List<ClientSnapshot> left;

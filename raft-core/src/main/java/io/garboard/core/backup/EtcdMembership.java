@@ -47,7 +47,7 @@ final class EtcdMembership {
         this.appliedIndex = appliedIndex;
     }
 
-    /** @param listed the database's members as of {@code appliedIndex}; the fallback if Raft's state is incomplete */
+    /** Reads the members. Starts from {@code listed}, the database's list, if Raft's own state is incomplete. */
     static List<ClusterMember> read(Path directory, List<ClusterMember> listed, long appliedIndex) throws IOException {
         EtcdMembership raft = new EtcdMembership(appliedIndex);
         listed.forEach(member -> raft.described.put(member.id(), member));
@@ -109,7 +109,7 @@ final class EtcdMembership {
                 }
             }
         }
-        // If the member is not in the list, etcd rejected its addition.
+        // Skip a member that is missing from the list: etcd rejected its addition, or has removed it since.
         if (type != UPDATE && described.containsKey(id)) {
             learners.put(id, type == ADD_LEARNER);
         }

@@ -38,7 +38,7 @@ final class EtcdRequests {
 
     private static final int HEADER = 100;
 
-    /** The field that identifies a v2 request, bare or in an InternalRaftRequest. etcd 3.4 and 3.5 log one at start. */
+    /** The field that marks a v2 request, wrapped or not. etcd 3.4 and 3.5 log such a request at startup. */
     private static final int V2 = 2;
 
     /** Fields to skip: id, header, reads, logins, and the versions and attributes that the new cluster sets itself. */

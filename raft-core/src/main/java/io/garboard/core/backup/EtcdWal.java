@@ -75,7 +75,7 @@ final class EtcdWal {
         }
     }
 
-    /** Lists the files with the suffix by name, which for etcd's files means oldest first. */
+    /** Lists the files that have the suffix, sorted by name, which for etcd's files means oldest first. */
     static List<Path> files(Path directory, String suffix) throws IOException {
         if (Files.notExists(directory)) {
             return List.of();
@@ -166,7 +166,7 @@ final class EtcdWal {
         }
     }
 
-    /** Whether the file ends within the record that was just read, or one of its sectors was never written. */
+    /** Whether the record just read looks like a torn write: it is truncated, or one of its sectors is all zeros. */
     private static boolean isTorn(ByteBuffer content, int start, boolean isWhole) {
         boolean zero = true;
         for (int at = start; isWhole && at < content.position(); at++) {

@@ -36,7 +36,7 @@ final class EtcdWalTail {
     private static final int LEASE_GRANT = 8;
     private static final int LEASE_REVOKE = 9;
 
-    /** The field that identifies a v2 request, bare or in an InternalRaftRequest. etcd 3.4 logs one at each start. */
+    /** The field that marks a v2 request, wrapped or not. etcd 3.4 logs such a request at each startup. */
     private static final int V2 = 2;
 
     /** The request fields that are safe to drop: id, header, reads, logins, compactions, alarms, lease checkpoints. */
@@ -107,12 +107,12 @@ final class EtcdWalTail {
         if (leaseExists.entrySet().stream().anyMatch(lease -> lease.getValue() != leases.contains(lease.getKey()))) {
             return false;
         }
-        // Evaluating all transactions against the database is valid up to the first one that changes a key.
+        // All transactions can be evaluated on the same state, since the first one that changes a key ends the check.
         Map<ByteString, KeyValue> live = txns.isEmpty() ? Map.of() : mentionedKeys(database);
         return txns.stream().noneMatch(txn -> mayChange(txn, live));
     }
 
-    /** Returns the existing keys that the transactions compare or may delete. Only compared keys map to real rows. */
+    /** Returns the live keys that the transactions compare or may delete. Keys not compared map to a placeholder. */
     private Map<ByteString, KeyValue> mentionedKeys(BoltFile database) throws IOException {
         Set<ByteString> compared = new HashSet<>();
         Set<KeyRange> deleted = new HashSet<>();

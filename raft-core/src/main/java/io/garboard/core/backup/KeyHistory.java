@@ -35,14 +35,14 @@ public final class KeyHistory {
         void row(KeyValue row) throws IOException;
     }
 
-    /** Reads the rows of the wanted keys after a revision, oldest first, and returns the file's last revision. */
+    /** Reads the wanted keys' rows after a revision, oldest first. Returns the revision of the file's last row. */
     public static long scan(SavedState file, long after, Predicate<ByteString> wanted, Rows rows) throws IOException {
         long[] last = {0};
         file.database().read(Tables.KEY.name(), (revision, encoded) -> {
             KeyValue row;
             try {
                 last[0] = Revision.mainOf(revision);
-                // Also skip the empty row with which a restore bumps the revision.
+                // An empty row has no key: a restore wrote it only to bump the revision.
                 if (last[0] <= after || !encoded.hasRemaining()) {
                     return;
                 }

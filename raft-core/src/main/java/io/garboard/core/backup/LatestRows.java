@@ -135,7 +135,7 @@ public final class LatestRows implements KeptRows, Closeable {
         return table.get(at) == 0 ? null : Revision.key(table.get(at + 2), table.get(at + 3));
     }
 
-    /** Records {@code rowKey} as the key's latest revision. Returns the previous one, or null if the key was absent. */
+    /** Records the key's latest row, or removes the key for a tombstone. Returns the previous row key, or null. */
     byte @Nullable [] put(byte[] key, byte[] rowKey) throws IOException {
         if (used == entries / 4 * 3) {
             grow();

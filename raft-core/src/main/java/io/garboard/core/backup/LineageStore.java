@@ -71,7 +71,7 @@ public final class LineageStore {
                 .build();
     }
 
-    /** Flags all recorded series of backups as predating a restore, since their indexes refer to the old Raft log. */
+    /** Marks all recorded backup timelines as older than a restore: their indexes refer to the old Raft log. */
     public void markRestored() throws StorageException {
         BackupLineage lineage = read();
         if (lineage.getTimelinesCount() > 0) {

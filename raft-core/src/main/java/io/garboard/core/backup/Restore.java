@@ -115,7 +115,7 @@ public final class Restore {
     /**
      * Creates a restore that uses {@code merge} if the encryption state differs between the parts.
      *
-     * @param replaced the backup timelines that the restored state replaces, besides those in its own lineage
+     * @param replaced further timelines (series of backups) to record as superseded by the restored state
      */
     public Restore(List<Part> parts, long toRevision, EncryptionMerge merge, List<BackupTimeline> replaced) {
         this.parts = List.copyOf(parts);
@@ -129,7 +129,7 @@ public final class Restore {
                 + ": use garboard backup restore");
     }
 
-    /** Selects import mode, for etcd's own database: keeps the alarms, and validates rows, as there is no hash. */
+    /** Treats the source as etcd's own database: keeps its alarms, and validates its rows, since it has no hash. */
     Restore importing() {
         imports = true;
         return this;
@@ -164,7 +164,7 @@ public final class Restore {
         try {
             fill(loader, leftBytes);
             if (bumpRevisions > 0) {
-                // Prefer toRevision: lastRevision is lower if the target's row was a tombstone that was compacted.
+                // Bump from toRevision if it is set: lastRevision is lower if compaction removed a tombstone there.
                 bump(loader, (toRevision == Long.MAX_VALUE ? lastRevision : toRevision) + bumpRevisions);
             }
             loader.finish();
@@ -191,7 +191,7 @@ public final class Restore {
         try (ReadView view = backend.openReadView()) {
             encryption.load(view);
             RowDecryptor decryptor = decryption.of(encryption.state());
-            // LatestRows.of also checks that all rows decrypt, including readable old rows that the hash skips.
+            // LatestRows.of also checks that every row decrypts, including the old rows that the hash skips.
             try (LatestRows latest = LatestRows.of(view, work, decryptor)) {
                 return LoadedKeySpace.hash(view, compactRevision, revision, decryptor, latest)
                         .hash();
@@ -318,7 +318,8 @@ public final class Restore {
         EncryptionState.Builder state =
                 (encryption.size() == 1 ? encryption.get(0) : merge.merge(encryption, lastRevision)).toBuilder();
         if (state.hasReencryption()) {
-            // This index refers to the old log, and would delay key retirement until the new log reaches it.
+            // completeIndex refers to the old Raft log. Old data keys could not be retired until the new log reached
+            // it.
             state.getReencryptionBuilder().clearCompleteIndex();
         }
         return state.build();

@@ -79,7 +79,7 @@ public final class SavedState implements Closeable {
      * Opens a snapshot file and verifies its SHA-256, or opens a stopped etcd's data directory, which has no hash.
      *
      * @param skipHash whether to skip the hash check, as for a database that was copied from a data directory
-     * @throws IOException if the file is corrupt or not a snapshot, for example a change file
+     * @throws IOException if the hash check fails, or if the file is not a snapshot but, for example, a change file
      */
     public static SavedState open(Path path, boolean skipHash) throws IOException {
         return open(path, skipHash, Path.of(System.getProperty("java.io.tmpdir")));
@@ -261,7 +261,7 @@ public final class SavedState implements Closeable {
         }
     }
 
-    /** Returns the record of the backup timelines that this state descends from. */
+    /** Returns the backup lineage: the series of backups (timelines) that were taken from this state's history. */
     public BackupLineage lineage() throws IOException {
         return BackupLineage.parseFrom(meta(LineageStore.ROW_KEY));
     }
@@ -353,8 +353,8 @@ public final class SavedState implements Closeable {
     }
 
     /**
-     * Writes the state into an empty backend with {@link Restore#into}, and closes the file. The alarms of an etcd data
-     * directory are kept, since an import does not repair corruption.
+     * Writes the state into an empty backend with {@link Restore#into}, and closes the file. Importing an etcd data
+     * directory keeps its alarms, since whatever caused a CORRUPT alarm is imported too.
      *
      * @return the last revision in the file
      */

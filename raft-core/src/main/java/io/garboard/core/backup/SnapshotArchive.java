@@ -45,7 +45,7 @@ final class SnapshotArchive {
 
     private SnapshotArchive() {}
 
-    /** Returns the file itself, or an unpacked copy in {@code tempDir}, which the caller deletes. */
+    /** Returns the file itself, or for an archive an unpacked copy in {@code tempDir}. The caller deletes a copy. */
     static Path unpacked(Path file, Path tempDir) throws IOException {
         String head;
         try (InputStream in = Files.newInputStream(file)) {

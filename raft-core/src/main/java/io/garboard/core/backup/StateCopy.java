@@ -65,7 +65,7 @@ final class StateCopy implements ValueTarget {
         return copiedBytes;
     }
 
-    /** Copies up to {@code rows} rows. Returns false once all tables are copied. */
+    /** Copies up to {@code rows} rows, counting the whole meta table as one. Returns false once all are copied. */
     boolean copy(int rows) throws StorageException, IOException {
         try {
             for (int i = 0; i < rows; i++) {

@@ -34,9 +34,9 @@ public final class StoppedEtcd {
     private StoppedEtcd() {}
 
     /**
-     * Returns the path of the database, after checking that it lacks no write that is in the WAL.
+     * Returns the database's path, after checking that any WAL entries that it lacks are safe to drop.
      *
-     * @throws IOException if the database is missing or lacks writes, or if etcd is running
+     * @throws IOException if the database is missing or may lack writes, or if etcd is running
      */
     static Path database(Path directory) throws IOException {
         Path database = databaseIn(directory);

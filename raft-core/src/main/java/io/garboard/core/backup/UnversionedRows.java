@@ -37,7 +37,7 @@ final class UnversionedRows {
      * Creates an instance for one target revision.
      *
      * @param before the last backup file that ends at or before the revision
-     * @param after the file that contains the revision; {@code before} if no later file was read
+     * @param after the next file, which has rows beyond the revision; {@code before} if there is none
      */
     UnversionedRows(SavedState before, SavedState after, long revision) {
         this.before = before;
@@ -76,7 +76,7 @@ final class UnversionedRows {
         return Optional.empty();
     }
 
-    /** Returns whether auth is off in the earlier file and on in the later one. To be safe, it is restored as on. */
+    /** Returns whether auth was turned on between the two files. The restore then enables it, to be safe. */
     private boolean isAuthBeingEnabled() throws IOException {
         return !TRUE.equals(before.rows(Tables.AUTH).get(AUTH_ENABLED))
                 && TRUE.equals(after.rows(Tables.AUTH).get(AUTH_ENABLED));

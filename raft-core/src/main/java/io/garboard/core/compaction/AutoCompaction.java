@@ -126,7 +126,7 @@ public interface AutoCompaction {
         private long last;
         private long proposed;
 
-        /** Creates a policy that keeps the last {@code retainedRevisions} readable, which must be at least 1. */
+        /** Creates a policy that keeps the given number of revisions readable. The number must be at least 1. */
         public Revision(long retainedRevisions) {
             if (retainedRevisions < 1) {
                 throw new IllegalArgumentException("retained revisions: " + retainedRevisions + " (expected: >= 1)");

@@ -97,7 +97,7 @@ public record DataDir(Disk disk, Path root, Path wal) {
         beside(prefix).removeAll(prefix.text());
     }
 
-    /** The content of a small file; empty if there is none. */
+    /** Returns the content of a small file, cut off at 1 MiB, or an empty array if the file does not exist. */
     public byte[] read(Name name) throws IOException {
         if (!has(name)) {
             return new byte[0];

@@ -11,7 +11,6 @@ import java.util.stream.Collectors;
  */
 public record KeptCopy(int number, DataDir dir, boolean hasBackend, boolean hasWal, boolean temporary) {
 
-    /** Returns the copy's root directory, and its WAL directory if that is separate. */
     public List<Path> directories() {
         return dir.hasOwnWalDirectory() ? List.of(dir.root(), dir.wal()) : List.of(dir.root());
     }

@@ -55,7 +55,10 @@ public record Markers(DataDir dir) {
         return new Wal(dir.disk(), dir.wal());
     }
 
-    /** Creates or deletes, in the directory that a restore or import is building, the marker that dates its state. */
+    /**
+     * Creates or deletes the {@code NEW-HISTORY} marker in the directory that a restore or import is building. Backups
+     * use the marker's timestamp to tell when this data's history began.
+     */
     public void setStagedIsNewHistory(boolean on) throws IOException {
         Wal.set(new MarkerFiles(dir.disk(), dir.path(Name.UNFINISHED)), Name.NEW_HISTORY, on);
     }
@@ -291,7 +294,9 @@ public record Markers(DataDir dir) {
             files().add(Name.PURGED.text() + purged.version + "-" + purged.index);
         }
 
-        /** Deletes the markers that describe the previous WAL, before a new one is created here. Keeps exclusions. */
+        /**
+         * Deletes the previous WAL's identity and history markers, before a new WAL is created here. Keeps exclusions.
+         */
         public void clearForNewWal() throws IOException {
             for (Name prefix :
                     List.of(Name.WAL_ID, Name.OWNER, Name.PURGED, Name.STARTED, Name.ORIGIN, Name.IMPORTED_AT)) {

@@ -78,7 +78,7 @@ public record Swap(DataDir dir) {
 
     // ---- a staged replacement ----
 
-    /** Renames {@code live} to {@code old}, then {@code staged} to {@code live}. The second rename commits. */
+    /** Renames {@code live} to {@code old}, unless it is missing or empty, and then {@code staged} to {@code live}. */
     private void exchange(Name live, Path staged, Name old) throws IOException {
         if (dir.isUsed(live)) {
             move(dir.path(live), dir.path(old));

@@ -53,7 +53,7 @@ final class Lease {
         expiryNanos = nowNanos + effectiveTtlSeconds() * NANOS_PER_SECOND + extendNanos;
     }
 
-    /** Returns the time until expiry, which is negative for an expired lease. */
+    /** Returns the time until expiry, which is zero or negative for an expired lease. */
     long leftNanos(long nowNanos) {
         return expiryNanos - nowNanos;
     }
@@ -79,7 +79,7 @@ final class Lease {
         return keys.stream().map(UnsafeByteOperations::unsafeWrap).toList();
     }
 
-    /** Queues a renewal until the lease is revoked. Returns null if queued, or else the status to respond with. */
+    /** Makes a renewal wait for this expired lease's revocation. Returns null, or the status if it cannot wait. */
     synchronized @Nullable Status await(Consumer<Renewal> callback) {
         if (revoked) {
             return Status.NOT_FOUND;

@@ -60,7 +60,6 @@ public final class LeaseTable implements LeaseRegistry {
         return attachedKeys.get();
     }
 
-    /** Adds or updates a lease, and writes its row. */
     void put(Lease lease, RowWriter rows) {
         leases.put(lease.id, lease);
         byte[] row = io.garboard.etcd.lease.Lease.newBuilder()

@@ -192,8 +192,8 @@ public final class Lessor implements LeaseRegistry {
     }
 
     /**
-     * Restarts the TTL of every lease, including expired ones, instead of revoking those. Renewals that wait for a
-     * revocation succeed.
+     * Restarts the TTL of every lease, even an expired one, and lets the waiting renewals succeed. Call only on the
+     * leader, since this also makes the lessor the primary.
      */
     public void renewAll() {
         promote(Duration.ZERO);
@@ -220,9 +220,9 @@ public final class Lessor implements LeaseRegistry {
      * revocation in the log, so the callback waits for that revocation (NOT_FOUND, on the apply loop), a demotion, or
      * {@link #renewAll}.
      *
-     * <p>The caller must have confirmed that this member still leads. NOT_FOUND can also mean that the grant is
-     * committed but not yet applied, so the caller waits for the applied index to reach the commit index and retries
-     * once (etcd's FastLeaseKeepAlive; older etcd waited every time).
+     * <p>After a renewal, the caller must confirm that this member still leads. NOT_FOUND can also mean that the grant
+     * is committed but not yet applied, so the caller retries once after a read index (like etcd's FastLeaseKeepAlive;
+     * older etcd waited before every renewal).
      */
     public void renew(long id, Consumer<Renewal> callback) {
         if (!times.isPrimary()) {

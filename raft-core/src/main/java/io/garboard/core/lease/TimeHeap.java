@@ -36,7 +36,6 @@ final class TimeHeap {
         return slot.index >= 0;
     }
 
-    /** The slot with the earliest time, or null. */
     @Nullable
     Slot first() {
         return size == 0 ? null : slots[0];

@@ -46,7 +46,7 @@ final class MemberRemoval {
         this.listener = listener;
     }
 
-    /** Logs this member's removal, if applied, and stops it if no members remain. Call after membership changes. */
+    /** If this member was removed, logs that, and stops the member if no others remain. Call on membership changes. */
     void check() {
         if (cluster.isRemoved(memberId)) {
             String reason = removed("the removal is in the Raft log");

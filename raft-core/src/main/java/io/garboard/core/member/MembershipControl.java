@@ -76,7 +76,7 @@ public final class MembershipControl {
         addresses.configured(urls);
     }
 
-    /** Returns the peer URLs of each node that has asked to join the cluster since the last call. */
+    /** Returns and clears the recorded requests to join the cluster, each as the requesting node's peer URLs. */
     public List<List<String>> takeJoinRequests() {
         return addresses.takeJoinRequests();
     }

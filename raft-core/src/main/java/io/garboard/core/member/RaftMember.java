@@ -315,8 +315,8 @@ public final class RaftMember implements Member, AutoCloseable {
     }
 
     /**
-     * Returns a future that completes once the WAL is replayed and a leader is known, so that reads see every write
-     * acknowledged before the start. It fails with the error's text if that takes longer than the request timeout.
+     * Returns a future that completes after a read index, so that reads see every write acknowledged before the start.
+     * It fails with the error's text if the read index fails, for example by timing out without a leader.
      */
     public CompletableFuture<Void> ready() {
         CompletableFuture<Void> ready = new CompletableFuture<>();
@@ -336,7 +336,7 @@ public final class RaftMember implements Member, AutoCloseable {
 
     /**
      * Compares this member's data with its peers' (etcd's InitialCorruptCheck). Completes with the ids of those that
-     * differ; unreachable peers are skipped.
+     * differ; peers that are unreachable or have another compacted revision are skipped.
      */
     public CompletableFuture<List<Long>> compareData() {
         CompletableFuture<List<Long>> different = new CompletableFuture<>();
@@ -361,7 +361,7 @@ public final class RaftMember implements Member, AutoCloseable {
 
     /**
      * Returns whether this member bootstrapped a cluster alone and is still empty, as it would be after losing its
-     * disk. It then stops as soon as another cluster contacts it as a member.
+     * disk. It then stops as soon as a trusted member of another cluster dials its https peer URL.
      */
     public boolean mayHaveLostDisk() {
         return soloBootstrap.isInDoubt();

@@ -77,7 +77,7 @@ public final class ClusterMemberJson {
         }
     }
 
-    /** Parses a member list written by {@link #encodeList} or by etcd, and throws if it is malformed. */
+    /** Parses a member list written by {@link #encodeList} or by etcd. */
     public static List<ClusterMember> decodeList(byte[] array) throws IOException {
         List<ClusterMember> members = new ArrayList<>();
         try (JsonParser json = JSON.createParser(array)) {

@@ -116,9 +116,9 @@ public final class ClusterMembership {
     }
 
     /**
-     * Sets the random nonce that identifies this cluster's bootstrap, if no member has ever started. Call on the apply
-     * loop, before listing a member as started. The nonce comes from that member's log entry and needs no command of
-     * its own, so this works while members are down or run an earlier release.
+     * Sets the random nonce that identifies this cluster's bootstrap, unless it is set or a member has started or been
+     * removed. Call on the apply loop, before listing a member as started. The nonce comes from that member's log entry
+     * and needs no command of its own, so this works while members are down or run an earlier release.
      */
     public void initOriginNonce(long entryNonce) {
         if (origin.nonce() == 0 && removed.isEmpty() && members.stream().noneMatch(ClusterMember::isStarted)) {
@@ -209,7 +209,6 @@ public final class ClusterMembership {
         return raftMembership(members);
     }
 
-    /** Returns the ids of the voters and learners stored in {@code view}. */
     public static Membership raftMembership(ReadView view) throws StorageException {
         return raftMembership(loadMembers(view));
     }

@@ -34,7 +34,7 @@ public record ClusterOrigin(long restoreDigest, long nonce) {
         if (nonce != 0 && other.nonce != 0) {
             return nonce != other.nonce;
         }
-        // The origins also conflict if one was restored and has not run, and the other has run without a restore.
+        // A nonce without a digest means that the cluster was never restored, which conflicts with a restored origin.
         return (restoreDigest != 0 && other.restoreDigest == 0 && other.nonce != 0)
                 || (other.restoreDigest != 0 && restoreDigest == 0 && nonce != 0);
     }

@@ -13,7 +13,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Validates and applies membership changes. The outcome depends only on the applied membership and the change, so all
- * members decide alike. The proposing member also validates first, to keep invalid changes out of the log.
+ * members decide alike. An invalid change may reach the log, and is rejected when it is applied.
  *
  * <p>Source: etcd's {@code server/etcdserver/api/membership/cluster.go}.
  */

@@ -28,8 +28,8 @@ final class Checkpointer {
     private static final int COMMIT_BYTES = 4 << 20;
 
     /**
-     * A new checkpoint is due once the changes since the last one reach its row count divided by this number. Reading
-     * one row at startup costs about as much as loading ten from a checkpoint.
+     * A new checkpoint is due after one change for every this many rows in the last one, but not before {@code rowsMin}
+     * changes. Reading one row at startup costs about as much as loading ten from a checkpoint.
      */
     private static final int ROWS_PER_CHANGE = 10;
 

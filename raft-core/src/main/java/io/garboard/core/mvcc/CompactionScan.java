@@ -32,8 +32,8 @@ import org.slf4j.LoggerFactory;
 final class CompactionScan {
 
     /**
-     * A row to delete, and the index entry of its key. The entry is null if it must not be compacted yet, or has
-     * already been removed. The array must not be modified.
+     * A row to delete, and the index entry of its key. The entry is null if the key is no longer indexed, or if a later
+     * row of the same key will carry the entry. The array must not be modified.
      */
     static final class ObsoleteRow {
         final byte[] rowKey;
@@ -222,7 +222,7 @@ final class CompactionScan {
         return current;
     }
 
-    /** Returns whether the compaction keeps no row: no key is live at its revision, or was deleted exactly at it. */
+    /** Returns whether the compaction keeps no row: no key is live at its revision, and none was deleted at it. */
     private boolean keepsNothing() throws StorageException {
         if (index.count(KeyRange.ALL, revision) > 0) {
             return false;

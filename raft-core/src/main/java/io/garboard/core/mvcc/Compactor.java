@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
  * the apply loop, between batches; rows are read ahead in the background.
  *
  * <p>Each key keeps its newest row at or before the compacted revision, unless that row is a tombstone before that
- * revision. Rows are deleted in revision order. All rows up to the compacted revision are read only to compute etcd's
- * compaction hash, or after a restart, when the index may have dropped rows that are still stored.
+ * revision. Rows are deleted in revision order. A full scan is used if the store is small enough to compute etcd's
+ * compaction hash, and for a resumed compaction, since the index may have dropped rows that are still stored.
  *
  * <p>The meta table records the requested revision ({@code scheduledCompactRev}) and the completed one
  * ({@code finishedCompactRev}). If they differ after a restart, the scan starts again.

@@ -12,7 +12,7 @@ final class EntryWork {
     /** The limit on the bytes compared per log entry. Comparing this much takes seconds. */
     private static final long COMPARED_BYTES_MAX = 1L << 32;
 
-    /** The costs of looking up a row and of visiting a key, as the bytes that can be compared in the same time. */
+    /** The cost of a row lookup, expressed as the bytes that could be compared in the same time. */
     private static final int ROW_BYTES = 1024;
 
     private static final int KEY_BYTES = 64;
@@ -58,7 +58,7 @@ final class EntryWork {
 
     /**
      * Charges for copying a stored value for a put with {@code ignore_value}, and returns whether the limit allows it.
-     * The first copy of a log entry is allowed whatever its size.
+     * A value of any size is allowed as long as the log entry's earlier copies are within the limit.
      */
     boolean mayCopy(byte[] row) {
         boolean fits = copiedBytes <= COPIED_BYTES_MAX;

@@ -22,7 +22,7 @@ public final class Event {
 
     /**
      * @param row the encoded {@code mvccpb.KeyValue}: the whole row for a put, only key and mod_revision for a delete
-     * @param previous the revision of the key's previous row, or null if the key did not exist
+     * @param previous the revision of the key's previous row; null if the key did not exist, or that row is compacted
      */
     public Event(Type type, byte[] key, byte[] row, @Nullable Revision previous) {
         this(type, key, row, previous, 0);
@@ -53,7 +53,7 @@ public final class Event {
         return row;
     }
 
-    /** Returns the revision of the key's previous row, which may have been compacted; null if there was none. */
+    /** Returns the revision of the key's previous row, which may have been compacted; null if none is known. */
     public @Nullable Revision previous() {
         return previous;
     }

@@ -189,7 +189,7 @@ final class HashKv {
 
     /**
      * Hashes rows of the key table as etcd does: CRC-32C over {@code "key"}, then over each row's key and value in
-     * order, skipping rows that a finished compaction would have deleted.
+     * order. Up to the compacted revision, it skips the rows that are obsolete at the hashed revision.
      *
      * <p>Source: etcd's {@code server/storage/mvcc/hash.go}.
      */
@@ -213,7 +213,7 @@ final class HashKv {
             crc.update("key".getBytes(US_ASCII));
         }
 
-        /** Returns whether the caller must work out the {@code kept} argument of {@link #add} for this row. */
+        /** Returns whether {@link #add} uses its {@code kept} argument for this row. */
         boolean needsKeptCheck(byte[] key) {
             return Revision.mainOf(key) <= compactRevision && !nothingKept;
         }

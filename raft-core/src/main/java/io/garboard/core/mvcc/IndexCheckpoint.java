@@ -88,7 +88,7 @@ record IndexCheckpoint(long revision, long compactRevision, long rows, long firs
             return null;
         }
         try (RowCursor newest = view.scan(Tables.KEY, Revision.key(revision, 0), Revision.key(revision + 1, 0))) {
-            // A backend in storage format 1 has no table digests that would reveal missing rows.
+            // Check that the checkpoint's newest rows exist. Storage format 1 has no digests to reveal lost rows.
             if (revision > Math.max(1, compacted) && !newest.next()) {
                 throw new IOException("the rows of revision " + revision + " are missing");
             }

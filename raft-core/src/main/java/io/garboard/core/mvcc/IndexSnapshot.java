@@ -202,13 +202,13 @@ final class IndexSnapshot {
      * Recent key creations and deletions, from which {@link IndexSnapshot#count} derives counts at older revisions.
      *
      * <p>The log is a chain of chunks, newest first. Each closed chunk holds the index snapshot at its end, so a count
-     * reads at most one chunk. At most {@link #CHUNKS_MAX} are kept; counts at older revisions scan the keys.
+     * reads at most one chunk. At most {@link #CHUNKS_MAX} are kept; a count before the oldest one scans the keys.
      *
      * <p>Confined to the apply loop, except that readers follow the chain from the chunk that their snapshot captured.
      */
     static final class ChangeLog {
 
-        /** The number of changes that closes a chunk. The tree nodes that a chunk retains are proportional to it. */
+        /** A chunk is full at this many changes. The more changes it has, the more old tree nodes it retains. */
         static final int CHUNK_CHANGES = 4096;
 
         /** The maximum number of chunks kept. Each retains up to 2 MiB of old tree nodes. */

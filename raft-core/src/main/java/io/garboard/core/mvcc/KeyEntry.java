@@ -9,7 +9,7 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One key of the index, and the revisions at which it has changed since the last compaction.
+ * One key of the index, and those of its revisions that have not been compacted.
  *
  * <p>The apply loop writes an entry while other threads read it. Appends are safe because readers ask only for
  * published revisions. Compaction drops only revisions below the compacted one, which readers check after their lookup.

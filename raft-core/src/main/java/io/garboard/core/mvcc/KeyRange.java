@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The keys that a request covers: a single key, a half-open interval, or all keys from a start key on.
  *
- * <p>Immutable. Ordered by start, then by end, with an unbounded end last. The arrays must not be modified.
+ * <p>Immutable; do not modify the arrays. Ordered by start, then by end, with unbounded ranges and single keys last.
  */
 public final class KeyRange implements Comparable<KeyRange> {
 

@@ -40,7 +40,7 @@ final class KeySpaceWriter {
     private long revision;
     /** The number of changes in the current transaction. */
     private int subs;
-    /** The heap size of the batch's DELETE events. Above {@link #deletionBytesMax}, they are not kept in memory. */
+    /** The heap size of the batch's DELETE events. Those beyond {@link #deletionBytesMax} are not kept in memory. */
     private long deletionBytes;
 
     private List<Event> events = new ArrayList<>(1);
@@ -246,7 +246,6 @@ final class KeySpaceWriter {
         return row;
     }
 
-    /** @param found the key's index entry, or null if it has none */
     private void putKey(@Nullable KeyEntry found, byte[] key, ByteString value, long leaseId) {
         long main = revision + 1;
         long sub = subs++;

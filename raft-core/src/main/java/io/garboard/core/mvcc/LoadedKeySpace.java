@@ -143,7 +143,7 @@ public final class LoadedKeySpace {
         return !checkpoint.equals(IndexCheckpoint.NONE);
     }
 
-    /** The newest revision; 1 for an empty key space. */
+    /** Returns the newest revision; 1 if nothing was ever written. */
     public long revision() {
         return index.published().revision();
     }

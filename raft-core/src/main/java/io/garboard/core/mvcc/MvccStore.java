@@ -133,8 +133,8 @@ public final class MvccStore {
     }
 
     /**
-     * Deletes obsolete copies of the index, and a checkpoint of fewer than {@code rowsMin} rows: after a crash, it is
-     * better to read and verify such a small store in full. Call at startup, before any write.
+     * Deletes obsolete stored copies of the index. Also deletes the checkpoint if it covers fewer than {@code rowsMin}
+     * rows, so that such a small store is read and verified in full after a crash. Call at startup, before any write.
      */
     public void pruneCheckpoint(StateMachineStorage backend, int rowsMin) {
         if (checkpointer.forgetIfBelow(rowsMin)) {
@@ -242,7 +242,7 @@ public final class MvccStore {
         return Result.of(revision);
     }
 
-    /** Returns the revision after the last executed command, even if unpublished. Call on the apply loop. */
+    /** Returns the revision as of the last executed command, even if unpublished. Call on the apply loop. */
     public long appliedRevision() {
         return writer.revision();
     }
@@ -286,7 +286,7 @@ public final class MvccStore {
     /**
      * Writes the next block of an index checkpoint, if one is due. Call on the apply loop, between batches.
      *
-     * @param rowsMin the minimum number of new rows that justifies a checkpoint
+     * @param rowsMin the minimum number of new rows for a checkpoint, except to renew one after a compaction
      * @return whether more blocks remain to be written
      */
     public boolean checkpointStep(int rowsMin) {
@@ -371,22 +371,22 @@ public final class MvccStore {
     }
 
     /**
-     * Returns etcd's hash of the key space up to {@code revision} (0 for the current one), or COMPACTED or
-     * FUTURE_REVISION. May read every row, so call it on a read thread.
+     * Returns etcd's hash of the key space up to {@code revision} (0 for the current one), or COMPACTED,
+     * FUTURE_REVISION or a decryption error. May read every row, so call it on a read thread.
      */
     public Result<KvHash> hashKv(long revision) throws StorageException {
         return hashes.at(revision);
     }
 
     /**
-     * Returns a hash that is equal on members with equal data, however far their compactions have progressed.
-     * {@link #hashKv} does not guarantee that while no key is live. Reads every row, so call it on a read thread.
+     * Returns a hash that does not depend on how many compacted rows the member has deleted so far. {@link #hashKv}
+     * does not guarantee that while no key is live. Reads every row, so call it on a read thread.
      */
     public Result<KvHash> comparableHash(long revision) throws StorageException {
         return hashes.comparable(revision);
     }
 
-    /** Sets the store size above which compactions compute no hash and read only obsolete rows. Thread-safe. */
+    /** Sets the store size above which compactions compute no hash, which saves a full scan. Thread-safe. */
     public void hashCompactionsUpTo(long storeBytes) {
         compactor.hashedBytesMax = storeBytes;
     }

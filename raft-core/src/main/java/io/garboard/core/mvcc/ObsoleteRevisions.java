@@ -36,7 +36,7 @@ final class ObsoleteRevisions {
     private final List<Found> found = new ArrayList<>();
     private int taken;
 
-    /** The last row collected by the latest pass over the index; null if no further pass is needed. */
+    /** The row after which the next pass over the index starts collecting; null if no further pass is needed. */
     private @Nullable Found bound = new Found(-1, 0, false, null);
 
     ObsoleteRevisions(IndexSnapshot index, long revision, int chunkRows) {

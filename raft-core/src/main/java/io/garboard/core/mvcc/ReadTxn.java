@@ -117,7 +117,7 @@ final class ReadTxn implements AutoCloseable {
     /**
      * Executes a range request.
      *
-     * @param buffer if not null, receives the rows instead of the response, unless they need sorting or filtering
+     * @param buffer if not null, the rows go here instead of into the response, unless they need sorting or filtering
      * @return COMPACTED, FUTURE_REVISION, or the response without its header, whose revision is {@link #revision()}
      */
     Result<RangeResponse.Builder> range(RangeRequest request, @Nullable ResponseBuffer buffer)
@@ -338,8 +338,8 @@ final class ReadTxn implements AutoCloseable {
     }
 
     /**
-     * Returns the revision error of a range in a transaction, or null if it is valid or the operation is not a range.
-     * Unlike in a standalone range, a negative revision is compared with the compacted revision.
+     * Checks the revision of a range in a transaction, and returns FUTURE_REVISION, COMPACTED or null. Other operations
+     * always pass. A negative revision can fail as compacted here, unlike in a standalone range.
      */
     @Nullable
     EtcdError check(RequestOp op) {

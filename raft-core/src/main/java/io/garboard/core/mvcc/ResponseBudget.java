@@ -25,7 +25,7 @@ public final class ResponseBudget {
     /** The fixed cost of a range response, even an empty one. */
     private static final int RANGE_BYTES = 256;
 
-    /** The charge for a key: the size of its stored revision, and also the time to visit it, as bytes copied. */
+    /** The charge per key. It stands for both the memory of the key's revision and the time to visit the key. */
     private static final int KEY_BYTES = 16;
 
     private final @Nullable Pool pool;
@@ -75,21 +75,21 @@ public final class ResponseBudget {
         take(othersWait ? READ_ROW_BYTES + read.length : KEPT_ROW_BYTES + kept.length);
     }
 
-    /** Charges for a row that was read but is not part of the response. */
+    /** Charges for a row that was read but is not part of the response. Only the apply loop's budget counts it. */
     void countDiscarded(byte[] read) {
         if (othersWait) {
             take(READ_ROW_BYTES + read.length);
         }
     }
 
-    /** Refunds the memory of a charged row that the response no longer retains. */
+    /** Refunds a row that the response no longer retains. The apply loop's budget gives no refunds. */
     void dropRow(byte[] kept) {
         if (!othersWait) {
             remainingBytes += KEPT_ROW_BYTES + kept.length;
         }
     }
 
-    /** Charges for a key that was visited in the index. */
+    /** Charges for a key that was visited in the index. A reader's budget counts it only if it is kept. */
     void countKey(boolean isKept) {
         if (othersWait || isKept) {
             take(KEY_BYTES);
@@ -113,7 +113,7 @@ public final class ResponseBudget {
         }
         exceeded = true;
         if (pool != null && takenBytes <= Pool.SHORT_BYTES) {
-            // Release now: these bytes may come from the share reserved for responses that stay small.
+            // Release the failed response's bytes at once, since they may come from the reserve for small responses.
             pool.release(takenBytes);
             takenBytes = 0;
         }

@@ -58,7 +58,7 @@ final class StoredHistory implements EventHistory {
         return fromRevision < index.compactedRevision() ? null : builder.finish(fromRevision);
     }
 
-    /** Finds the keys through the index, so the cost depends on the size of the range, not of the revision. */
+    /** Finds the keys through the index, so the cost depends on the range, not on how much the revision changed. */
     @Override
     public @Nullable Batch read(long revision, KeyRange range) throws StorageException {
         IndexSnapshot snapshot = index.published();

@@ -24,7 +24,7 @@ final class ApplyLoop {
 
     private static final Logger LOG = LoggerFactory.getLogger(ApplyLoop.class);
 
-    /** Limits an apply batch, because its writes become visible and get responses only when all are applied. */
+    /** The target size of an apply batch, whose writes become visible and get responses only when all are applied. */
     private static final long BATCH_BYTES = 1 << 20;
 
     /** The retry delay while the state machine has no room for more entries. */
@@ -77,7 +77,7 @@ final class ApplyLoop {
         loop.wake();
     }
 
-    /** Applies the remaining entries and waits for the loop to end. Call after the Raft loop has ended. */
+    /** Applies remaining entries as room allows, and waits for the loop to end. Call after the Raft loop has ended. */
     void close() {
         loop.close();
     }

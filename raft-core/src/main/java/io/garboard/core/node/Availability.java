@@ -94,9 +94,10 @@ final class Availability {
     }
 
     /**
-     * Returns whether a follower should ignore heartbeats because its WAL has stalled for three election timeouts. Its
-     * leader then neither counts on it nor resends entries; the delay lets accepted requests finish. This applies only
-     * if a committed entry is not on its disk. That is true of a minority at most, so the leader keeps its quorum.
+     * Returns whether this follower should ignore heartbeats, so that its leader neither counts on it nor resends
+     * entries. Its WAL must have stalled for three election timeouts, which lets accepted requests finish. It must also
+     * be falling behind, with a committed entry not on its disk. That is true of a minority at most, so the leader
+     * keeps its quorum.
      */
     boolean shouldIgnoreHeartbeats() {
         return wal.fsyncTicks() >= 3L * electionTicks && state.fallsBehind && knownCommitIndex > core.durableIndex();

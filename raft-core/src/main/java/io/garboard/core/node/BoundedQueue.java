@@ -78,7 +78,6 @@ final class BoundedQueue<T> {
         return (int) (accepted() - head.get());
     }
 
-    /** How many items were accepted since the beginning. */
     long accepted() {
         return tail.get() & ~CLOSED;
     }

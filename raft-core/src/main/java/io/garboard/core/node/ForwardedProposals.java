@@ -15,8 +15,8 @@ import java.util.function.Consumer;
  * Queues the proposal groups that other members forward to this one as their leader. Confined to the Raft loop.
  *
  * <p>A group is addressed to one term, and is appended in that term at most once, even if its message is duplicated:
- * only ascending sequence numbers are accepted. A group that will never be appended is rejected, so that its sender
- * need not wait. A group that may have been appended is never rejected.
+ * only ascending sequence numbers are accepted. If this member knows that it will never append a group, it rejects it,
+ * so that the sender need not wait. A group that may have been appended is never rejected.
  */
 final class ForwardedProposals {
 

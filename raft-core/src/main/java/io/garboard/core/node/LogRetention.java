@@ -73,8 +73,8 @@ final class LogRetention {
     }
 
     /**
-     * Drops the entries up to {@code purgeIndex} once the backend and the active followers have them, without waiting
-     * for the WAL to grow. Also starts a new segment if the last has too many entries. Call only while no fsync runs.
+     * Drops the entries up to {@code purgeIndex} once the backend and the active followers have them, and no snapshot
+     * is being sent. Also starts a new segment if the last has too many entries. Call only while no fsync runs.
      */
     void purge(long purgeIndex, long durableIndex, List<MemberProgress> progress) throws IOException {
         boolean wanted = purgeIndex >= log.firstIndex() && purgeIndex <= log.lastIndex();

@@ -17,8 +17,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Replaces a WAL whose tail is lost. The member then does not know its last term, vote or entry.
  *
- * <p>Any peer that received this member's vote has at least that term, and any peer that sent it an entry that still
- * matters has that entry. So the member acts as if it had voted in the highest term and acknowledged the longest log.
+ * <p>A peer that received this member's vote has at least that term, and a peer that sent it an entry keeps that entry
+ * if it can be committed. So the member acts as if it had voted in the peers' highest term, and had acknowledged the
+ * most up-to-date of their logs.
  */
 record LostWal(
         WalEnvironment environment,

@@ -10,9 +10,9 @@ public interface Node extends AutoCloseable {
      *
      * <p>A follower forwards the command to the leader, or waits for one. The proposal fails with
      * {@link EtcdError#TOO_MANY_REQUESTS}, on the caller's thread, if the queue is full or the state machine is too far
-     * behind; with {@link EtcdError#STOPPED} if the node stops first; with {@link EtcdError#TIMEOUT} or a variant after
-     * the request timeout, or sooner if applying stalls; and with {@link EtcdError#LEADER_CHANGED} if a leader change
-     * may have lost it and a retry is not safe.
+     * behind; with {@link EtcdError#STOPPED} if the node stops first; with a timeout or deadline error after the
+     * request timeout, or sooner if applying stalls; and with {@link EtcdError#LEADER_CHANGED} if a leader change may
+     * have lost it and a retry is not safe.
      */
     void propose(Proposal proposal);
 
@@ -34,8 +34,8 @@ public interface Node extends AutoCloseable {
     Leadership leadership();
 
     /**
-     * Returns the number of events during which another leader could have been elected unnoticed: Raft loop pauses,
-     * leadership transfers and silences of the quorum. Negative during such an event. While the count is unchanged, a
+     * Counts the periods in which another leader could have been elected unnoticed: the Raft loop paused, leadership
+     * was being transferred, or no quorum responded. Negative during such a period. While the count is unchanged, a
      * confirmed leadership still holds, or the member learns otherwise within an election timeout.
      */
     long pauses();
@@ -52,8 +52,8 @@ public interface Node extends AutoCloseable {
 
     /**
      * Stops the node, and blocks until done. A leader first transfers leadership to another voter, waiting at most one
-     * election timeout. The node then rejects new proposals, applies the committed entries, fails other requests with
-     * {@link EtcdError#STOPPED}, ends its loops, and fsyncs and closes the WAL. Idempotent.
+     * election timeout. The node then rejects new proposals, applies the committed entries if it can, fails other
+     * requests with {@link EtcdError#STOPPED}, ends its loops, and fsyncs and closes the WAL. Idempotent.
      */
     @Override
     void close();

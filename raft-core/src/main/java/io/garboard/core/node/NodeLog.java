@@ -67,7 +67,7 @@ public record NodeLog(WriteAheadLog log, boolean wasRepaired) {
                 skipToBackend(log, stateMachine);
             }
             if (hasOtherVoters(stateMachine) && applied.index() < log.firstIndex() - 1) {
-                // If a rebuild has just quarantined the corrupt backend, the WAL was copied with it.
+                // Save a copy of the WAL, unless a rebuild has just saved one along with the corrupt backend.
                 if (!stateMachine.isRebuilding() || applied.index() > 0) {
                     stateMachine.keepWalCopy();
                 }
@@ -177,8 +177,8 @@ public record NodeLog(WriteAheadLog log, boolean wasRepaired) {
     }
 
     /**
-     * Resets the WAL to the applied position, when the backend has lost durable writes that the WAL no longer has
-     * either. The missing data is then fetched from another member.
+     * Resets a WAL that starts too late for the backend, which has lost durable writes. The new WAL starts after the
+     * applied position, and the missing data is fetched from another member.
      */
     private static void beginAfter(WriteAheadLog log, LogPosition applied) throws IOException {
         LOG.error(
@@ -299,7 +299,7 @@ public record NodeLog(WriteAheadLog log, boolean wasRepaired) {
 
     /**
      * Turns a member that has permanently lost its quorum into a single-member cluster ({@code --force-new-cluster}),
-     * by appending a membership change as committed. All existing entries are kept, since they may have been committed
+     * by appending a membership change as committed. Uncommitted entries are kept, since they may have been committed
      * without this member's knowledge. Call before {@link RaftNode#start}; repeating the call is harmless.
      *
      * <p>Entries that only the other members had are lost. Those members must never start with their old data again.
@@ -307,7 +307,7 @@ public record NodeLog(WriteAheadLog log, boolean wasRepaired) {
      * @param state the state machine, before any entry is replayed
      * @param change a membership change that leaves only this member, whatever the membership was before
      * @throws io.garboard.core.wal.WalCorruptException if the WAL is corrupt and a repair would lose entries
-     * @throws IOException if the WAL cannot be opened or written, is another member's, or ends before the applied index
+     * @throws IOException if the WAL cannot be opened or written, is another member's, or cannot continue the backend
      */
     public static void forceNewCluster(
             WalEnvironment environment,

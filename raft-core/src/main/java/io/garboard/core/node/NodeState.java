@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
  * The state that the Raft and apply loops share with each other and with other threads. Each field has one writer,
  * named in its section's comment; any thread may read.
  *
- * <p>Invariant: {@code appliedIndex <= commitIndex} as seen by a reader that reads the applied index first.
+ * <p>Except during a snapshot install, {@code appliedIndex <= commitIndex} if the applied index is read first.
  */
 final class NodeState {
 
@@ -48,7 +48,7 @@ final class NodeState {
     volatile long leaderChanges;
     /** The payload bytes given to the apply loop since start. */
     volatile long committedBytes;
-    /** Once this index is applied, linearizable reads need no read index request; {@link #NEVER} if they do. */
+    /** Once this index is applied, linearizable reads may skip the read index round; {@link #NEVER} disables that. */
     volatile long localReadIndex = NEVER;
     /** Whether the Raft loop is holding back committed entries until the apply loop has room. */
     volatile boolean waitsForRoom;

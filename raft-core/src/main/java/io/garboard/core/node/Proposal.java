@@ -24,7 +24,7 @@ public interface Proposal {
         return true;
     }
 
-    /** Returns whether this is a vital write, such as a Lease renewal, which overtakes other queued proposals. */
+    /** Returns whether this is a vital write, such as a Kubernetes Lease renewal, which overtakes queued ones. */
     default boolean isVital() {
         return false;
     }

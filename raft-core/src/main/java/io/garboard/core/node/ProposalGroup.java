@@ -181,7 +181,7 @@ record ProposalGroup(EntryType type, GroupId groupId, long term, long tick, int 
             return bytes;
         }
 
-        /** Counts the command groups proposed at {@code tick} or later, up to {@code max}. */
+        /** Counts the in-flight command groups first proposed at {@code tick} or later, up to {@code max}. */
         int countSince(long tick, int max) {
             int count = 0;
             for (Iterator<ProposalGroup> i = groups.descendingIterator(); count < max && i.hasNext(); ) {
@@ -229,7 +229,7 @@ record ProposalGroup(EntryType type, GroupId groupId, long term, long tick, int 
             }
         }
 
-        /** Forbids retrying groups up to this sequence number, since a snapshot may already include them. */
+        /** Records that a snapshot may include the groups up to this sequence number; see {@link #retryOrFail}. */
         void unknownUpTo(long sequence) {
             unknownUpTo = sequence;
         }

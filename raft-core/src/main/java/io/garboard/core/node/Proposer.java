@@ -36,7 +36,7 @@ final class Proposer {
 
     /**
      * The limit on proposed but unapplied bytes. The log cannot be reordered, so further commands stay in the queue,
-     * where vital writes such as Lease renewals can overtake them.
+     * where vital writes such as Kubernetes Lease renewals can overtake them.
      */
     private static final long BACKLOG_BYTES = 4 << 20;
 
@@ -134,7 +134,7 @@ final class Proposer {
         return Math.max(0, accepted - state.completedProposals - failedCount.get());
     }
 
-    /** Returns the number of proposals that were refused or have failed since startup. */
+    /** Returns the number of proposals that this proposer has refused or failed since startup. */
     long failedCount() {
         return refusedCount.get() + failedCount.get();
     }
@@ -176,8 +176,8 @@ final class Proposer {
     }
 
     /**
-     * Returns the size of this member's proposals that are not applied yet. Other members' proposals do not count, or
-     * heavy load through one of them would starve this member.
+     * Returns the size of the groups that this member has proposed and not applied yet. Other members' proposals do not
+     * count, or heavy load through one of them would starve this member.
      */
     private long backlogBytes() {
         while (!unapplied.isEmpty() && unapplied.getFirst().index <= state.appliedIndex) {
@@ -221,7 +221,7 @@ final class Proposer {
         }
         while (hasCommands()) {
             proposeCommands();
-            // Continue after a large entry, so that several share one fsync. Small commands wait for the next step.
+            // Stop after a small entry, to let commands accumulate. Large entries continue, and share one fsync.
             if (gatheredBytes < BACKLOG_BYTES / 16) {
                 break;
             }
@@ -382,7 +382,7 @@ final class Proposer {
         return mine ? inflight.committed(committed.type(), groupId.sequence(), committed.term()) : null;
     }
 
-    /** Forbids retrying the groups proposed so far, since an incoming snapshot may already include them. */
+    /** Records that an incoming snapshot may include the groups proposed so far, which makes a retry unsafe. */
     void onSnapshotInstall() {
         inflight.unknownUpTo(sequence);
     }

@@ -32,8 +32,8 @@ final class RaftLoop {
     private static final long COMMITTED_BYTES = 4 << 20;
 
     /**
-     * Limits unapplied bytes during WAL replay, which reads faster than it applies and would fill a small heap. The
-     * limit is lifted while proposals are pending, since those are in memory anyway.
+     * Limits unapplied bytes, because WAL replay reads faster than it applies and would fill a small heap. The limit is
+     * lifted while this member has pending proposals, since those are in memory anyway.
      */
     private static final long REPLAY_BYTES = HeapShare.of(128L << 20);
 
@@ -311,7 +311,7 @@ final class RaftLoop {
         purgeDue = true;
     }
 
-    /** Drops WAL entries that are due for erasure, at most once per tick, as soon as no fsync is running. */
+    /** Runs {@link LogRetention#purge} at most once per tick, when no fsync or snapshot install is running. */
     private void purgeIfDue() throws IOException {
         if (purgeDue && wal.isIdle() && !snapshots.isInstalling()) {
             purgeDue = false;
@@ -401,7 +401,7 @@ final class RaftLoop {
         }
         publisher.publish();
         state.addCommitted(bytes);
-        // A single member may apply a small entry on this thread: it sends no heartbeats that this could delay.
+        // A cluster's only member may apply a small entry on this thread, since it has no heartbeats to delay.
         List<Proposal> waiting = batch.get(0).attachment();
         boolean lone = batch.size() == 1 && waiting != null && waiting.size() <= 2 && bytes <= SMALL_ENTRY_BYTES;
         applyLoop.enqueueCommitted(batch, lone && core.mayReadLocally() && !proposer.hasWork());

@@ -92,8 +92,8 @@ public final class RaftNode implements Node {
      *
      * @param bootstrapEntries the payloads of the {@code CONFIG} entries that a new cluster begins with, identical on
      *     all initial members; ignored unless the WAL is new
-     * @throws io.garboard.core.wal.WalCorruptException if the WAL is corrupt and cannot be repaired
-     * @throws IOException if the WAL cannot be opened, is another member's, or does not match the state machine
+     * @throws io.garboard.core.wal.WalCorruptException if the WAL has lost entries that no other voter can supply
+     * @throws IOException if the WAL cannot be opened or repaired, or does not match this member or its state machine
      */
     public static RaftNode start(
             NodeConfig config,
@@ -243,7 +243,7 @@ public final class RaftNode implements Node {
         return state.durableTerm > bootstrapTerm;
     }
 
-    /** Sets the voters that this leader must not choose when it gives up leadership because of its own disk. */
+    /** Sets the voters that this leader must not choose as its successor when its own disk is slow. */
     public void excludeSuccessors(List<Long> memberIds) {
         raftLoop.transfers.exclude(memberIds);
     }
@@ -253,7 +253,7 @@ public final class RaftNode implements Node {
         raftLoop.peerExited(memberId);
     }
 
-    /** Returns why clients should use another member; empty if there is no reason, or no other voter. */
+    /** Returns why clients should use another member; empty if there is no reason, or the cluster has one voter. */
     public String unavailability() {
         return state.unavailability;
     }
@@ -285,7 +285,7 @@ public final class RaftNode implements Node {
         return TimeUnit.NANOSECONDS.toMillis(state.fsyncNanos);
     }
 
-    /** Returns how many leadership moves this member has reported with the given reason. */
+    /** Returns how many leadership changes this member has recorded with the given reason. */
     public long leadershipMoves(LeadershipMove reason) {
         return state.moves.getOrDefault(reason, 0L);
     }

@@ -39,7 +39,7 @@ public interface StateMachine {
         return false;
     }
 
-    /** Returns whether this state replaces a corrupt one, and may not have caught up with it. Called at startup. */
+    /** Returns whether this state is being rebuilt after corruption, and may be incomplete. Called at startup. */
     default boolean isRebuilding() {
         return false;
     }

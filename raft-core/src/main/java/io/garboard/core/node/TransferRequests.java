@@ -68,8 +68,8 @@ final class TransferRequests {
     }
 
     /**
-     * Sets the voters that this leader must not choose when it gives up leadership because of its own disk. Takes
-     * effect in the Raft loop's next step. Thread-safe.
+     * Sets the voters that this leader must not choose as its successor when its own disk is slow. Takes effect in the
+     * Raft loop's next step. Thread-safe.
      */
     void exclude(List<Long> memberIds) {
         excluded = memberIds;

@@ -77,7 +77,7 @@ final class WalWriter {
     private long fsyncBeganNanos;
     private long averageNanos;
 
-    /** A hard state not yet in the WAL. It is written with the next batch, or else on the next tick. */
+    /** A hard state not yet in the WAL. It is written with the next batch, or on a tick when no fsync runs. */
     private @Nullable HardState unsaved;
 
     /** @param fsyncDone run on the fsync thread; must make the Raft loop call {@link #takeOutcome} */

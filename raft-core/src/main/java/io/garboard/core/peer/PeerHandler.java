@@ -85,8 +85,8 @@ public interface PeerHandler {
     void reportDataLost(long byMemberId);
 
     /**
-     * Reports that a process with a trusted certificate has connected, expecting a member of its own cluster, which may
-     * be another cluster than this one. May block on disk I/O, once.
+     * Reports that a process with a trusted certificate has connected to this address as a Raft peer. The caller may
+     * belong to another cluster. May block on disk I/O, once.
      *
      * @param authority the host and port that the caller dialed
      * @param missed the caller's result of {@link #expectsMember} for the member that it expects here

@@ -59,7 +59,7 @@ public record Survey(
         return responses.values().stream().filter(condition).toList();
     }
 
-    /** Returns whether this member and the peers that have this cluster's data, at least one, are a majority. */
+    /** Returns whether some peers have usable data of this cluster, and form a majority with this member. */
     public boolean reachesMajority(long clusterId, int majority) {
         int others = where(peer -> hasUsableData(peer) && peer.getClusterId() == clusterId)
                 .size();

@@ -37,8 +37,8 @@ public final class Admission {
     private Admission() {}
 
     /**
-     * Returns whether the command has only vital writes, which keep a control plane alive: a Lease or endpoint write, a
-     * short lease grant, or kube-apiserver's compaction claim.
+     * Returns whether the command is vital, that is, keeps a control plane alive: it grants a short lease, or it has
+     * puts and each writes a {@linkplain Scope#isVital vital} key or kube-apiserver's compaction key.
      */
     public static boolean isVitalWrite(Command command, KubernetesPrefixes kubernetes) {
         if (command.hasLeaseGrant()) {
@@ -48,7 +48,7 @@ public final class Admission {
                 && Writes.anyPut(command, (put, guarded) -> true);
     }
 
-    /** Returns the first Kubernetes control plane to whose keys the command writes; empty if there is none. */
+    /** Returns the control plane of the first Kubernetes key that the command may put; empty if there is none. */
     public static String controlPlaneOf(Command command, KubernetesPrefixes kubernetes) {
         String[] first = {""};
         var unused = Writes.anyPut(command, (put, guarded) -> {
@@ -67,8 +67,8 @@ public final class Admission {
     /** Returns whether the exceeded budget refuses the command, which is a put, a transaction or a lease grant. */
     public static boolean refuses(Budget budget, Command command, KubernetesPrefixes kubernetes, Keys keys) {
         if (command.hasLeaseGrant()) {
-            // Short leases are exempt only until usage is halfway from the limit to the ceiling for new keys, so that a
-            // leak of such leases leaves room for new keys.
+            // If etcd leases are blamed, short ones are still granted, but only until usage is halfway from the limit
+            // to the ceiling for new keys. A leak of short leases thus leaves room for new keys.
             boolean isVital = command.getLeaseGrant().getTTL() <= ENDPOINT_TTL_SECONDS_MAX
                     && budget.usedBytes()
                             < (budget.limits().limit() + budget.limits().createCeiling()) / 2;
@@ -89,7 +89,7 @@ public final class Admission {
     }
 
     private static boolean refuses(Budget budget, PutRequest put, KubernetesKey key, boolean update, Keys keys) {
-        // Neither kind of quota has a reserve for clients other than Kubernetes, which expect etcd's behaviour.
+        // Only Kubernetes may use the reserve above a quota. Other clients expect etcd's behaviour.
         if (!key.isKubernetes()
                 && (budget.cause() == Cause.QUOTA || (budget.cause() == Cause.PREFIX_QUOTA && !update))) {
             return true;

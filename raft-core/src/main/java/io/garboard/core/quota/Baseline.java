@@ -41,8 +41,8 @@ final class Baseline {
     }
 
     /**
-     * Raises a scope's baseline to its current size if it has stopped growing. Growth below {@link #stepBytes} is never
-     * forgotten, because a leak may spread over many small namespaces.
+     * Raises a scope's baseline to its current size if it has stopped growing. Does nothing if it has grown by less
+     * than {@link #stepBytes}, because a leak may spread over many small namespaces.
      */
     private void forgetIfStopped(Scope scope, long liveBytes) {
         long growth = liveBytes - bytes(scope);

@@ -27,8 +27,8 @@ final class Blame {
     private Blame() {}
 
     /**
-     * Returns the known offenders plus any new ones. A new offender has grown by at least {@code offenceBytes}, and by
-     * at least a third of all growth that is not yet blamed on an offender.
+     * Returns the known offenders plus any new ones. If a scope has grown by at least {@code offenceBytes}, and has at
+     * least a third of all growth that is not yet blamed, then it or its main parts become offenders.
      */
     static List<Offender> extend(
             List<Offender> known, Map<Scope, Long> byKeys, Map<Scope, Long> byUpdates, Usage now, long offenceBytes) {
@@ -43,7 +43,7 @@ final class Blame {
             Growth found = growth.stream()
                     .filter(each -> each.bytes >= Math.max(offenceBytes, totalBytes / 3))
                     .map(each -> narrowed(each, growth))
-                    // A sole control plane is never blamed as a whole: the store is just too small for it.
+                    // The only control plane is never blamed as a whole: it has simply outgrown the store.
                     .filter(each -> now.isShared() || !each.scope.isControlPlane())
                     .max(Comparator.comparingInt(Growth::depth).thenComparing(Growth.BY_BYTES))
                     .orElse(null);
@@ -65,7 +65,7 @@ final class Blame {
         return List.copyOf(offenders);
     }
 
-    /** Also blames each control plane's Leases and endpoints, if together they exceed {@code maxBytes}. */
+    /** Adds an offender for each control plane whose Leases and endpoints together exceed {@code maxBytes}. */
     static List<Offender> withVitalKeyOffenders(List<Offender> known, Usage now, long maxBytes) {
         Stream<Offender> added = now.vitalScopes().stream()
                 .filter(scope -> now.bytes(scope, true) > maxBytes)

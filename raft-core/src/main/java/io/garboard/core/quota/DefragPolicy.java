@@ -44,9 +44,9 @@ public final class DefragPolicy {
     public Action observe(long nowNanos, StorageSize size, long rowBytes) {
         double free = 1 - (double) size.inUseBytes() / Math.max(1, size.allocatedBytes());
         mostlyUsedNanos = free < 0.1 ? nowNanos : mostlyUsedNanos;
-        // Routine compaction frees at most half of the file, so 60% free indicates a lasting surplus.
+        // Routine compaction frees at most half of the file, so a file that is 60% free is larger than needed.
         halfUsedNanos = free < 0.6 ? nowNanos : halfUsedNanos;
-        // Densely packed rows take at most twice their size.
+        // In densely packed pages, rows occupy at most twice their own size. The factor 2.5 leaves a margin.
         denseNanos = size.inUseBytes() < 2.5 * rowBytes + SLACK_BYTES ? nowNanos : denseNanos;
         if (nowNanos - denseNanos >= SETTLED_NANOS && nowNanos - nextRewriteNanos >= 0) {
             return Action.REWRITE;

@@ -78,7 +78,7 @@ public final class GrowthTracker {
 
     private final UsualPeak garbage = new UsualPeak();
 
-    /** The usual peak size of history and deleted keys, without the part that is exempt from the limits. */
+    /** The usual peak size of history and deleted keys, as far as they count towards the ceilings. */
     private final UsualPeak chargedGarbage = new UsualPeak();
 
     private Review last;
@@ -86,7 +86,7 @@ public final class GrowthTracker {
     private long period;
     private long periodStartRevision;
 
-    /** The last period in which every write rate counts as usual, because there are no earlier ones to compare. */
+    /** Up to this period, measured write rates are accepted as usual, since there is nothing to compare them with. */
     private long lastTrustedPeriod;
 
     /** Creates a tracker. The argument of {@code sampler} is the revision after which a write counts as recent. */
@@ -102,7 +102,7 @@ public final class GrowthTracker {
     /** Measures the usage, unblocks key groups that have shrunk, and blames growing ones if over the limit. */
     public Review review(long usedBytes, boolean exceeded, long compactRevision, long nowNanos, List<Offender> known) {
         if (period == 0 && compactRevision > 0) {
-            // Compacted history may not show the usual rates, and the first period is incomplete, so learn for longer.
+            // Learn the usual rates for longer: compaction has removed history, and the first period is incomplete.
             lastTrustedPeriod = 2;
         }
         Usage now = sampler.apply(periodStartRevision);

@@ -16,8 +16,8 @@ public record Limits(long limit, long createCeiling, long updateCeiling, long cl
     private static final long UNLIMITED = Long.MAX_VALUE / 8;
 
     /**
-     * Returns the thresholds for a quota; a negative quota is unlimited. The cleanup ceiling allows for a second quota,
-     * because deleting a store full of Pods first rewrites each Pod.
+     * Returns the thresholds for a quota; a negative quota is unlimited. The cleanup ceiling is at least twice the
+     * quota, because deleting a store full of Pods first rewrites each Pod.
      */
     public static Limits ofQuota(long quotaBytes, int reservePercent) {
         long limit = quotaBytes < 0 ? UNLIMITED : Math.min(quotaBytes, UNLIMITED);

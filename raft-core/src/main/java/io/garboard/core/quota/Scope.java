@@ -7,8 +7,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A group of keys that is blamed for growth, and refused, as a unit. Scopes form trees: control plane, resource,
- * namespace. An empty component matches everything in the same control plane. Outside Kubernetes, keys are grouped by
- * their first path segment.
+ * namespace. An empty component matches everything in the same control plane, except {@linkplain #isVital vital} keys.
+ * Outside Kubernetes, keys are grouped by their first path segment.
  */
 record Scope(String controlPlane, String resource, String namespace, String name) {
 
@@ -36,7 +36,7 @@ record Scope(String controlPlane, String resource, String namespace, String name
                 offender.getControlPlane(), offender.getResource(), offender.getNamespace(), offender.getName());
     }
 
-    /** Returns the narrowest scope of a write. Vital objects, such as system Leases, can have a scope each. */
+    /** Returns the narrowest scope of a write. For a vital object, such as a system Lease, it may be that one key. */
     static Scope of(KubernetesKey key, boolean update) {
         if (!key.isKubernetes()) {
             return new Scope(
@@ -63,7 +63,7 @@ record Scope(String controlPlane, String resource, String namespace, String name
                 && !of(key, false).isVital(false);
     }
 
-    /** Returns whether writes to this scope keep a control plane alive: endpoints, node Leases, leader elections. */
+    /** Returns whether the write keeps a control plane alive, as Lease renewals and kube-apiserver's endpoint do. */
     boolean isVital(boolean update) {
         if (controlPlane.isEmpty()) {
             return false;
@@ -75,7 +75,7 @@ record Scope(String controlPlane, String resource, String namespace, String name
                 || (SERVICE_PARTS.contains(resource) && namespace.equals("default") && name.equals("kubernetes"));
     }
 
-    /** Returns the enclosing scope, for updates or else for creates; null if no wider refusal covers this scope. */
+    /** Returns the enclosing scope; null for a control plane, for vital writes, and for keys outside Kubernetes. */
     @Nullable
     Scope parent(boolean update) {
         if (controlPlane.isEmpty() || resource.isEmpty() || isVital(update) || isAllVitalKeys()) {
@@ -84,7 +84,7 @@ record Scope(String controlPlane, String resource, String namespace, String name
         return new Scope(controlPlane, namespace.isEmpty() ? "" : resource, "", "");
     }
 
-    /** Returns whether refusing this scope also refuses the updates, or else the creates, of {@code other}. */
+    /** Returns whether this scope includes {@code other}. The result can differ between updates and creates. */
     boolean covers(Scope other, boolean update) {
         if (isAllVitalKeys() && controlPlane.equals(other.controlPlane) && other.isVital(update)) {
             return true;

@@ -34,8 +34,8 @@ public final class Usage {
         /** The older versions of live keys. */
         HISTORY(true),
         /**
-         * The older versions of live keys, as counted to assign blame. Sums over wider scopes omit keys with few
-         * versions, since a mass deletion of objects leaves such keys everywhere.
+         * Like {@link #HISTORY}, but used to find offenders. A key with few versions counts only towards its narrowest
+         * scope, since a mass deletion of objects leaves such keys everywhere.
          */
         REWRITTEN(true),
         /** The bytes added by recent updates of live keys, except for a new key's first few updates. */
@@ -47,7 +47,7 @@ public final class Usage {
             this.updates = updates;
         }
 
-        /** Returns the measure of recent garbage: from updates, or else from keys created and deleted again. */
+        /** Returns the measure of recent updates or, if {@code updates} is false, of short-lived keys. */
         static Measure recent(boolean updates) {
             return updates ? RECENTLY_UPDATED : RECENTLY_CHURNED;
         }
@@ -75,7 +75,7 @@ public final class Usage {
     private String controlPlane = "";
     private boolean shared;
 
-    // A run is consecutive keys with the same parent path. They are summed first, so their scopes are looked up once.
+    // A run is a sequence of keys with the same parent path. It is summed up first, so its scopes are looked up once.
     private @Nullable KubernetesKey run;
     private ByteString runDirectory = ByteString.EMPTY;
     private long runLiveBytes;
@@ -152,7 +152,7 @@ public final class Usage {
         count(Measure.RECENTLY_UPDATED, key, runUpdatedBytes, runUpdatedBytes);
         Scope scope = Scope.of(key, false);
         if (scope.isVital(true)) {
-            // A Lease outside the system namespaces is exempt only for updates, so only its history counts.
+            // For a Lease outside the system namespaces, only updates are vital, so only its history counts.
             long keyBytes = scope.isVital(false) ? runLiveBytes + runDeletedBytes : 0;
             vitalScopes.merge(
                     Scope.vitalKeysOf(scope.controlPlane()),
@@ -197,8 +197,8 @@ public final class Usage {
     }
 
     /**
-     * Returns the size of the scope's history or, if {@code updates} is false, of its live and deleted keys. For the
-     * scope of all Leases and endpoints, always returns the total size.
+     * Returns the scope's {@link Measure#REWRITTEN} bytes or, if {@code updates} is false, the size of its live and
+     * deleted keys. For a {@link Scope#vitalKeysOf} scope, returns the total size in both cases.
      */
     long bytes(Scope scope, boolean updates) {
         if (scope.isAllVitalKeys()) {
@@ -213,7 +213,7 @@ public final class Usage {
                 : bytes(Measure.HISTORY, scope);
     }
 
-    /** Returns, for each control plane that has Leases or endpoints, the scope that stands for all of them. */
+    /** Returns the {@link Scope#vitalKeysOf} scope of each control plane that has Leases or endpoints. */
     Set<Scope> vitalScopes() {
         return vitalScopes.keySet();
     }

@@ -13,7 +13,7 @@ final class UsualPeak {
 
     private long peak;
 
-    /** Records a sample, and returns how far it is below the usual peak. */
+    /** Records a sample, and returns how far it is below the usual peak; 0 if it is not below. */
     long observe(long bytes) {
         peak = Math.max(peak, bytes);
         return Math.max(0, peaks.stream().sorted().toList().get((peaks.size() - 1) / 2) - bytes);

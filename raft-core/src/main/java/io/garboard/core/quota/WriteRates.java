@@ -6,13 +6,13 @@ import java.util.Map;
 import java.util.function.Predicate;
 
 /**
- * Tracks how much each {@link Scope} usually writes in a period, and its current excess. A period lasts from one
- * compaction to the next. Kubernetes retains two periods of history, so the last two are compared with earlier ones.
- * Confined to one thread.
+ * Tracks how much each {@link Scope} usually writes in a period, and its current excess. A period normally lasts from
+ * one compaction to the next. Kubernetes retains two periods of history, so the last two are compared with earlier
+ * ones. Confined to one thread.
  */
 final class WriteRates {
 
-    /** Writes in the last two periods together count as normal up to this multiple of the usual bytes per period. */
+    /** How many periods' worth of its usual writes a scope may write in two periods before they count as excess. */
     private static final int USUAL_PERIODS = 3;
 
     /** The factor applied to the usual write rates after each period. It halves them in about a day. */
@@ -64,8 +64,8 @@ final class WriteRates {
     }
 
     /**
-     * Returns the bytes that each scope wrote above its allowance, capped at the bytes still stored. The part that is
-     * no longer stored is also deducted from parent scopes.
+     * Returns the bytes that each scope wrote beyond what {@link #USUAL_PERIODS} allows, capped at the bytes still
+     * stored. The part that is no longer stored is also deducted from parent scopes.
      */
     Map<Scope, Long> excess(Map<Scope, Long> stored, boolean updates) {
         Map<Scope, Long> excess = new HashMap<>(current);
@@ -83,7 +83,7 @@ final class WriteRates {
         return excess;
     }
 
-    /** Accepts the current period's rates as the usual ones. Used while there are no earlier periods to compare. */
+    /** Raises the usual rates to those of the current period. Used while there are no earlier periods to compare. */
     void trust(Predicate<Scope> hasOffended) {
         learn(current, hasOffended);
     }

@@ -19,7 +19,7 @@ public final class Writes {
 
     @FunctionalInterface
     interface PutTest {
-        /** Tests one put. {@code guarded} is true if the transaction runs the put only when its key exists. */
+        /** Tests one put. If {@code guarded} is true, the transaction runs the put only when its key exists. */
         boolean test(PutRequest put, boolean guarded);
     }
 
@@ -79,8 +79,8 @@ public final class Writes {
     }
 
     /**
-     * Returns whether the command is small and puts no key but the one with which kube-apiserver claims a compaction.
-     * If that write were refused, no space would ever be freed.
+     * Returns whether the command is small, grants no lease, and puts no key but the one with which kube-apiserver
+     * claims a compaction. If that write were refused, no space would ever be freed.
      */
     public static boolean isCompactionClaim(Command command) {
         return !command.hasLeaseGrant()

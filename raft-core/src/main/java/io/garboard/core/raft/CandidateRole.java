@@ -55,8 +55,8 @@ final class CandidateRole extends Role {
     }
 
     /**
-     * Handles a vote request. If two pre-candidates have equal logs, the one with the higher ID withdraws, so that they
-     * do not split the vote.
+     * Handles a vote request. If two pre-candidates have equal terms and logs, the one with the higher ID withdraws, so
+     * that they do not split the vote. A member that has lost entries does not withdraw.
      */
     @Override
     public void on(VoteRequest request) {

@@ -26,7 +26,7 @@ final class DiskLag {
     }
 
     /**
-     * Returns for how many ticks the disk has lagged since it last kept up.
+     * Counts a tick, and returns the number of lagging ticks since an entry was last fsynced in time.
      *
      * @param replicatedIndex the last entry that another voter has fsynced
      */
@@ -56,7 +56,7 @@ final class DiskLag {
         return laggingTicks;
     }
 
-    /** Returns the ticks by which the leader's pending fsync exceeds twice the time of the fastest other voter. */
+    /** Returns how many ticks the leader's fsync is overdue, allowing it twice the fastest other voter's time. */
     int ticksBehindFastest() {
         return replicatedAtAge == 0 ? 0 : Math.max(0, age - 2 * replicatedAtAge);
     }

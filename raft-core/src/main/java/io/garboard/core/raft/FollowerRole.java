@@ -95,7 +95,7 @@ final class FollowerRole extends Role {
                 core.send(accept(request.from(), log.commitIndex()));
                 return;
             }
-            // Skip the committed prefix. Until a slow disk acknowledges entries, the leader resends them with new ones.
+            // Skip the committed entries. If this disk is slow to acknowledge, the leader resends them with new ones.
             log.appendFromLeader(
                     request.entries().subList((int) known, request.entries().size()));
         } else if (!log.matches(request.previousIndex(), request.previousTerm())) {

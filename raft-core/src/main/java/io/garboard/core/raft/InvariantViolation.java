@@ -16,7 +16,7 @@ public final class InvariantViolation extends RuntimeException {
         this.divergence = divergence;
     }
 
-    /** Returns whether this member and its leader have committed different entries, which no restart can repair. */
+    /** Returns whether the leader's log conflicts with an entry committed here, which no restart can repair. */
     public boolean isDivergence() {
         return divergence;
     }

@@ -19,7 +19,7 @@ final class LeaderRole extends Role {
     /** A removed leader keeps leading for this many ticks, without counting itself (Raft thesis, section 4.2.2). */
     private static final int TICKS_AFTER_REMOVAL = 2;
 
-    /** After this many silent ticks, a follower may already be campaigning, if its reconnect here was refused. */
+    /** A follower that is silent for this many ticks may be campaigning, as it does if its connection is refused. */
     private static final int DOUBT_TICKS = 3;
 
     /** The fixed delay, in election timeouts, between transfer attempts by a leader whose fsync hangs. */
@@ -85,7 +85,7 @@ final class LeaderRole extends Role {
         replication.tick();
         quorumSilent = !replication.hasHeardQuorum(DOUBT_TICKS);
         if (!replication.hasHeardQuorum(electionTicks)) {
-            // Name a successor: silent followers may still hear this member, and would wait another election timeout.
+            // Ask a silent follower to campaign. If it still hears this member, it would wait another election timeout.
             resign(replication.mostAdvancedSilentVoter(electionTicks), LeadershipMove.QUORUM_LOST);
             return;
         }
@@ -104,9 +104,9 @@ final class LeaderRole extends Role {
     }
 
     /**
-     * Transfers the leadership if the followers commit much faster than this member fsyncs. Also does so if the fsync
-     * hangs and a majority of other voters is reachable: they may be unable to commit at all, if one of them waits for
-     * a snapshot from this disk.
+     * Tries to transfer the leadership if the followers commit much faster than this member fsyncs. Also does so if the
+     * fsync hangs and the reachable other voters form a quorum: they may be unable to commit at all, if one of them
+     * waits for a snapshot from this disk.
      */
     private void checkDisk(int electionTicks) {
         boolean slow = diskLag.tick(replication.highestVoterMatch()) >= electionTicks;
@@ -175,8 +175,8 @@ final class LeaderRole extends Role {
     }
 
     /**
-     * Returns whether all entries committed by the last tick are applied. If not, a membership change would block
-     * proposals until applying catches up.
+     * Returns whether all entries that were committed at the time of the last tick are applied. If not, a membership
+     * change would block proposals until applying catches up.
      */
     private boolean appliesInTime() {
         return core.log().appliedIndex() >= commitIndexAtTick;
@@ -293,8 +293,8 @@ final class LeaderRole extends Role {
             return;
         }
         progress.heardFrom();
-        // Resend at most once per tick for the heartbeats that confirm reads. Otherwise every read would resend a slow
-        // follower's missing entries.
+        // Responses to the heartbeats that confirm reads trigger at most one resend per tick. Otherwise every read
+        // would resend a slow follower's missing entries.
         if (progress.takeResendPermit() || response.readContext() == 0) {
             resend(response.from(), progress);
         }

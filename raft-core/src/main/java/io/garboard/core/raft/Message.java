@@ -53,7 +53,7 @@ public sealed interface Message {
 
     /** Returns whether this message must wait until an earlier change of the sender's term or vote is fsynced. */
     default boolean needsDurableState() {
-        // These two types promise nothing durable. Sending them early lets a slow member follow a new leader.
+        // These two types rely on no persisted state. Sending them early lets a slow member follow a new leader.
         return !(this instanceof HeartbeatResponse || this instanceof ReadIndexRequest);
     }
 

@@ -92,7 +92,10 @@ final class Progress {
         return state == State.PROBE;
     }
 
-    /** Falls back to probing, since messages in flight may be lost, and the follower may have restarted. */
+    /**
+     * Falls back to probing, unless a snapshot is being sent. Messages in flight may be lost, and the follower may have
+     * restarted.
+     */
     void unreachable(long logStart) {
         if (state == State.REPLICATE) {
             startProbing(match + 1);
@@ -149,7 +152,7 @@ final class Progress {
     }
 
     /**
-     * Probes whether the remaining log suffices, before another snapshot is sent. The follower may have installed a
+     * Probes whether the follower can catch up from the log, before another snapshot is sent. It may have installed a
      * snapshot without being able to report it, and would then decline any that is not newer.
      */
     private void probeAfterSnapshot(long logStart) {

@@ -4,12 +4,12 @@ package io.garboard.core.raft;
  * The settings of a {@link RaftCore}. Time is counted in ticks; one tick is the heartbeat interval.
  *
  * @param memberId this member's ID, which must not be 0
- * @param electionTicks the election timeout. A follower campaigns after a random one to two timeouts without a leader,
- *     and a leader steps down after one without a majority
+ * @param electionTicks the election timeout. A follower normally campaigns after a random one to two timeouts without a
+ *     leader, and a leader steps down after one without a majority
  * @param preVote whether a pre-vote precedes an election (Raft thesis, section 9.6)
  * @param appendBytesMax the most entry bytes in one message; a single larger entry is still sent
  * @param inflightAppendsMax the most unacknowledged append requests for one follower
- * @param inflightBytesMax the most unacknowledged entry bytes for one follower, which also bounds disk reads for it
+ * @param inflightBytesMax the unacknowledged entry bytes at which sending to a follower, and reading for it, pauses
  */
 public record RaftConfig(
         long memberId,

@@ -123,7 +123,7 @@ public final class RaftCore {
         return termState.role() instanceof LeaderRole leader && leader.transferLeadership(toMemberId, reason);
     }
 
-    /** Transfers the leadership, but only if the target keeps up and this member has not given it up recently. */
+    /** Transfers the leadership if the target keeps up, no transfer is under way, and {@link YieldBackoff} allows. */
     public void yieldLeadership(long toMemberId, LeadershipMove reason) {
         if (yields.allowsYield()
                 && termState.role() instanceof LeaderRole leader
@@ -134,8 +134,8 @@ public final class RaftCore {
     }
 
     /**
-     * Steps down, and asks the voter to campaign immediately, without waiting for it to catch up. Does nothing if this
-     * member has given up the leadership recently.
+     * Steps down, and asks the voter to campaign immediately, without waiting for it to catch up. Does nothing unless
+     * this member leads and {@link YieldBackoff} allows it.
      */
     public void resignTo(long memberId) {
         if (yields.allowsYield() && termState.role() instanceof LeaderRole leader && membership.isVoter(memberId)) {
@@ -151,7 +151,7 @@ public final class RaftCore {
         }
     }
 
-    /** Whether this member leads, but another may be elected without waiting for an election timeout. */
+    /** Whether this leader may be replaced at any moment, as a transfer is under way or its quorum has gone silent. */
     public boolean isLeadershipInDoubt() {
         return termState.role() instanceof LeaderRole leader && leader.isInDoubt();
     }
@@ -183,8 +183,8 @@ public final class RaftCore {
     }
 
     /**
-     * Reports that a member's connection closed and a new one was refused. If that member was the leader, a pre-vote
-     * starts immediately, which succeeds only if a majority has lost the leader too.
+     * Reports that a member's connection closed and a new one was refused. If that member was the leader and this one
+     * may campaign, a pre-vote starts immediately. It succeeds only if a majority has lost the leader too.
      */
     public void reportPeerExited(long memberId) {
         if (role() != RoleKind.FOLLOWER || leaderId() != memberId) {
@@ -447,16 +447,16 @@ public final class RaftCore {
     }
 
     /**
-     * Returns the votes needed to elect this member: a quorum, or more if its disk has lost entries. A voter that has a
-     * lost entry refuses its vote. So enough votes are required that this member and the voters that did not grant one
-     * are a minority, which proves that the entry was not committed.
+     * Returns the votes needed to elect this member: a quorum, or possibly more if its disk has lost entries. A voter
+     * that has a lost entry refuses its vote. This member and the voters that granted none must therefore fall short of
+     * a quorum, which proves that the entry was not committed.
      */
     int votesNeeded() {
         int voters = membership.voters().size();
         return lacksEntries() ? voters - membership.quorum() + 2 : membership.quorum();
     }
 
-    /** Campaigns immediately, without a pre-vote, if this member is the sole voter. Returns whether it did. */
+    /** Campaigns without a pre-vote if this member is the sole voter and is electable. Returns whether it did. */
     private boolean campaignIfAlone() {
         if (role() == RoleKind.LEADER || !isSoleVoter() || !isElectable()) {
             return false;
@@ -486,7 +486,6 @@ public final class RaftCore {
         return new RaftPosition(term(), lacksEntries() ? missing : log.end());
     }
 
-    /** The term of {@link #durableIndex}. */
     public long durableTerm() {
         return log.term(durableIndex());
     }

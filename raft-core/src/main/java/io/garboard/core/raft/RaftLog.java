@@ -183,7 +183,7 @@ final class RaftLog {
         return taken;
     }
 
-    /** Returns the entries starting at {@code from}, limited by {@code bytesMax}; empty beyond the end of the log. */
+    /** Returns entries from {@code from} on, up to {@code bytesMax} but at least one; empty beyond the log's end. */
     List<Entry> entriesFrom(long from, long bytesMax) {
         return from > lastIndex() ? List.of() : entries(from, lastIndex(), bytesMax);
     }

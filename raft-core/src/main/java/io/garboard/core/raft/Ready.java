@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * <ol>
  *   <li>Send {@code messages}, before or during the disk write.
  *   <li>Append {@code entries} and {@code hardState} to the WAL, and fsync if {@code mustSync}.
- *   <li>Call {@link RaftCore#persisted}.
+ *   <li>Report what is fsynced with {@link RaftCore#persisted} and {@link RaftCore#persistedCommit}.
  *   <li>Send {@code messagesAfterPersist}.
  *   <li>If there is a {@code snapshot}, install it once all earlier entries are applied, reset the WAL to start after
  *       it, and call {@link RaftCore#snapshotInstalled}. No entries are handed out to apply meanwhile.
@@ -22,11 +22,11 @@ import org.jspecify.annotations.Nullable;
  *
  * @param entries consecutive entries; if the first replaces an existing entry, the log is truncated there
  * @param hardState null if unchanged
- * @param mustSync whether entries, term or vote are new, or a membership change is committed; a new commit index alone
- *     needs no fsync
+ * @param mustSync whether entries, term or vote are new, lost entries were detected, or a membership change is
+ *     committed; a new commit index alone needs no fsync
  * @param holdsMessages whether later messages must also wait for this hard state, if {@link Message#needsDurableState}
  * @param snapshot null if there is none to install
- * @param needSnapshot the members that need entries which this leader no longer has; each is reported once
+ * @param needSnapshot the members that need entries which this leader no longer has; each is reported once per attempt
  * @param committed consecutive entries, each returned once; on a majority's disks, but maybe not on this member's
  */
 public record Ready(

@@ -218,8 +218,8 @@ final class Replication {
     }
 
     /**
-     * Returns whether a quorum of other voters has fsynced the whole log, or waits for a snapshot from this member.
-     * Electing a successor requires that their disks work.
+     * Returns whether the other voters that have fsynced the whole log, or wait for a snapshot from this member, form a
+     * quorum. Electing a successor requires that their disks work.
      */
     boolean hasQuorumOfWorkingDisks() {
         return core.membership().voters().stream()

@@ -47,7 +47,7 @@ abstract class Role implements Message.Handler {
         return false;
     }
 
-    /** Requests a read index. Returns whether a {@link ReadState} will follow, provided that no message is lost. */
+    /** Requests a read index, which arrives as a {@link ReadState}. Returns false if there is no leader to ask. */
     boolean readIndex(long context) {
         return false;
     }

@@ -25,7 +25,7 @@ final class SnapshotInstallation {
         return snapshot != null;
     }
 
-    /** Starts to install a received snapshot, unless the log already has its entries or this member leads. */
+    /** Starts to install a snapshot, unless one is being installed, the log has its entries, or this member leads. */
     void offer(SnapshotReady offered) {
         RaftLog log = core.log();
         if (snapshot != null || offered.index() <= log.commitIndex()) {

@@ -21,7 +21,6 @@ final class TermState {
     private long votedFor;
     private Role role;
 
-    /** Starts as a follower, with the persisted term and vote. */
     TermState(RaftCore core, HardState onDisk) {
         this.core = core;
         this.term = onDisk.term();
@@ -90,8 +89,9 @@ final class TermState {
     // ---- messages ----
 
     /**
-     * Returns whether to pass the message to the role. A higher term makes this member a follower, except in pre-votes
-     * and ignored vote requests. A message of a lower term is dropped, or rejected so that its sender learns the term.
+     * Returns whether to pass the message to the role. A higher term makes this member a follower, except in pre-vote
+     * requests, granted pre-votes and ignored vote requests. A message of a lower term is dropped, or rejected so that
+     * its sender learns the term.
      */
     boolean admit(Message message) {
         if (message.term() > term) {

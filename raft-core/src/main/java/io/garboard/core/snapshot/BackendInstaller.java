@@ -47,7 +47,6 @@ public final class BackendInstaller {
         return dir;
     }
 
-    /** Returns the directory that holds snapshot files. */
     public Path directory() {
         return dir.path(Name.SNAP);
     }
@@ -104,8 +103,8 @@ public final class BackendInstaller {
     }
 
     /**
-     * Keeps a copy of a WAL that ends before the backend's applied index. Until the copy is deleted, its marker makes
-     * every later run report that writes may be missing.
+     * Keeps a copy of a WAL that ends before the backend's applied index. As long as the copy exists, the member
+     * reports that writes may be missing, even after a restart.
      */
     void keepOutrunWal() throws IOException {
         swap.copyWal(false).markers().set(Markers.Flag.OUTRUN, true);

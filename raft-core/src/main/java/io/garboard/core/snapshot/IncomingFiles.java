@@ -81,7 +81,6 @@ final class IncomingFiles {
         }
     }
 
-    /** Opens a completely received file for reading. */
     DiskFile read(IncomingFile file) throws IOException {
         return disk.open(file.path());
     }

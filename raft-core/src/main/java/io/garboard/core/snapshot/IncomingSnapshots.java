@@ -28,7 +28,7 @@ public final class IncomingSnapshots {
 
     private static final Logger LOG = LoggerFactory.getLogger(IncomingSnapshots.class);
 
-    /** How long offers are declined after a snapshot has failed to load. */
+    /** How long this member stays busy, and starts no new transfer, after a snapshot has failed to load. */
     private static final long FAILURE_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private enum Stage {
@@ -48,7 +48,7 @@ public final class IncomingSnapshots {
 
         long logFirstIndex();
 
-        /** Returns whether a repair is complete: the member has a leader, applied state, and no lost WAL entries. */
+        /** Returns whether the member has a leader, has applied entries, and has regained any entries its WAL lost. */
         default boolean isRecovered() {
             return true;
         }
@@ -176,7 +176,7 @@ public final class IncomingSnapshots {
         }
     }
 
-    /** Cancels the loading of a snapshot, if one is in progress. */
+    /** Cancels the current and any later loading of a snapshot. */
     public void stop() {
         stopping = true;
     }
@@ -245,7 +245,7 @@ public final class IncomingSnapshots {
         }
     }
 
-    // ---- every second ----
+    // ---- repairs and cleanup ----
 
     /** Returns whether the backend is being rebuilt after corruption, and has not regained its former state yet. */
     public boolean isRebuilding() {

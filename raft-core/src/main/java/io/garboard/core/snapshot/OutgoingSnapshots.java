@@ -111,7 +111,7 @@ public final class OutgoingSnapshots implements SnapshotSender {
         this.faults = faults;
     }
 
-    /** Deletes the snapshot files that an earlier process left. Call before anything is sent. */
+    /** Deletes the outgoing snapshot files that an earlier process left. Call before anything is sent. */
     public void clean() throws IOException {
         for (String name : disk.list(directory)) {
             if (name.startsWith(PREFIX) && name.endsWith(SUFFIX)) {
@@ -129,7 +129,7 @@ public final class OutgoingSnapshots implements SnapshotSender {
         }
     }
 
-    /** Cancels the writing of a snapshot file, if one is in progress. */
+    /** Cancels the current and any later writing of a snapshot file. */
     public void stop() {
         stopping = true;
     }

@@ -15,8 +15,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decodes a snapshot's row stream from chunks that may be split anywhere. Holds one row in memory, and allocates only
- * as its bytes arrive. Confined to one thread.
+ * Decodes a snapshot's row stream from chunks that may be split anywhere. Holds one row in memory, in buffers that grow
+ * only as its bytes arrive. Confined to one thread.
  */
 final class RowDecoder implements BlockReader.Rows {
 
@@ -159,7 +159,7 @@ final class RowDecoder implements BlockReader.Rows {
         return stage == Stage.ENDED;
     }
 
-    /** Returns the number of rows decoded for each table. */
+    /** Returns the number of rows in each table that has been decoded completely. */
     List<TableRows> counts() {
         return counts;
     }

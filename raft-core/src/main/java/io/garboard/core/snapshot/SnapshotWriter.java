@@ -120,7 +120,6 @@ final class SnapshotWriter {
         endBlock(SnapshotFormat.TRAILER);
     }
 
-    /** Returns the number of bytes written to the file so far. */
     long position() {
         return position;
     }

@@ -141,7 +141,7 @@ public final class BackendCommitLoop implements AutoCloseable {
         return faults.commitFailed(failure, attempts) == StorageFaultListener.Decision.RETRY && !closing;
     }
 
-    /** Returns whether the backend failed the last commit attempt. Thread-safe. */
+    /** Returns whether the backend rejected the last commit attempt with a {@link StorageException}. Thread-safe. */
     boolean isRefused() {
         return refused;
     }

@@ -20,7 +20,7 @@ public final class BackendLoader {
 
     private static final int BATCH_ROWS = 10_000;
 
-    /** The size at which a batch is committed. Three copies must fit into half of a restore's heap budget. */
+    /** The size at which a batch is committed. Three times this size must fit into half of a restore's heap budget. */
     private static final long BATCH_BYTES = Math.min(8L << 20, HeapBudget.restoreBytes() / 6);
 
     private final StateMachineStorage backend;

@@ -35,7 +35,7 @@ public final class BackendScrub {
     private volatile boolean reading;
     private volatile boolean stopped;
 
-    // The state of the current pass. One chunk is read at a time; the volatile "reading" makes the changes visible.
+    // The state of the current pass. One thread uses it at a time, and the volatile field "reading" publishes it.
     private int table;
     private byte[] from = FIRST;
     private long rows;
@@ -48,7 +48,7 @@ public final class BackendScrub {
     /**
      * Creates a scrubber that starts at the first {@link #tick}, or after a pause if {@code hasJustBeenRead}.
      *
-     * @param onCorruption called on the background worker for each corrupt row, and each table whose scan fails
+     * @param onCorruption called on the background worker for each corrupt row or table
      */
     public BackendScrub(BufferedStorage storage, boolean hasJustBeenRead, Consumer<StorageException> onCorruption) {
         this.storage = storage;
@@ -89,7 +89,7 @@ public final class BackendScrub {
         });
     }
 
-    /** Cancels a table scan in progress, which would delay the shutdown. Thread-safe. */
+    /** Cancels running and future digest checks, whose full table scans would delay the shutdown. Thread-safe. */
     public void stop() {
         stopped = true;
     }

@@ -9,7 +9,7 @@ package io.garboard.core.storage;
  */
 public record BufferLimits(int rowsMax, long sizeBytesMax, int frozenMax) {
 
-    /** Batches of 10,000 rows, as in etcd, or 32 MiB. Two batches may wait for the backend. */
+    /** Batches of 10,000 rows, as in etcd, or 32 MiB. The buffer is full once three batches wait for the backend. */
     public static final BufferLimits DEFAULT = new BufferLimits(10_000, 32L << 20, 2);
 
     public BufferLimits {

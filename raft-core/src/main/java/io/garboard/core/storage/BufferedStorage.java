@@ -107,8 +107,8 @@ public final class BufferedStorage implements RowWriter, AutoCloseable {
     }
 
     /**
-     * Returns whether a compaction may delete more rows now. While an earlier batch awaits its commit, the limit is two
-     * deletions per put, which leaves buffer space for client writes. Call on the apply loop.
+     * Returns whether a compaction may delete more rows now. While an earlier batch awaits its commit, the current
+     * batch is limited to two deletions per put, which leaves buffer space for client writes. Call on the apply loop.
      */
     public boolean hasRoomForCompaction() {
         return pending.isOnlyLive() || pending.hasFewDeletions();
@@ -208,7 +208,7 @@ public final class BufferedStorage implements RowWriter, AutoCloseable {
             try {
                 return VerifiedStorage.rowBytes(backendLock.backend());
             } catch (StorageException e) {
-                // Overestimate the usage until the next commit.
+                // The backend's size is unknown. Until the next commit, use this overestimate instead.
                 return pending.usedBytes();
             }
         }
@@ -240,7 +240,7 @@ public final class BufferedStorage implements RowWriter, AutoCloseable {
     /**
      * Fsyncs the backend and advances {@link #durableIndex}. To include pending rows, flush first. Thread-safe.
      *
-     * @return a future that completes with the durable position
+     * @return a future of the committed position, which is durable unless a backend replacement prevented the fsync
      */
     public CompletableFuture<AppliedPosition> sync() {
         CompletableFuture<AppliedPosition> done = new CompletableFuture<>();
@@ -270,7 +270,7 @@ public final class BufferedStorage implements RowWriter, AutoCloseable {
         }
     }
 
-    /** Completes the future with the committed position or the failure. Returns true, which ends the calling step. */
+    /** Completes the future with the committed position or the failure. Returns true, so the step is not retried. */
     private boolean complete(CompletableFuture<AppliedPosition> done) {
         StorageException failed = pending.failure();
         if (failed == null) {
@@ -311,7 +311,7 @@ public final class BufferedStorage implements RowWriter, AutoCloseable {
         return pending.sizeBytes();
     }
 
-    /** Returns the logical size of all rows, including pending ones. Cheap and thread-safe. */
+    /** Returns the logical size of the committed rows plus the size of the pending writes. Cheap and thread-safe. */
     public long usedBytes() {
         return pending.usedBytes();
     }
@@ -340,7 +340,7 @@ public final class BufferedStorage implements RowWriter, AutoCloseable {
         }
     }
 
-    /** Calls {@link StateMachineStorage#rewrite}, and starts over if the backend is replaced meanwhile. */
+    /** Calls {@link StateMachineStorage#rewrite}, and starts over if a replacement of the backend cancels it. */
     public boolean rewrite(BooleanSupplier stopping) throws StorageException {
         while (true) {
             StateMachineStorage backend = backendLock.acquire();
@@ -415,7 +415,7 @@ public final class BufferedStorage implements RowWriter, AutoCloseable {
             drained.join();
         } else {
             while (!drained.isDone() && commits.tryRunNext()) {
-                // Run the queued steps on this thread. A commit that awaits a retry detects the cancellation itself.
+                // Run the queued steps on this thread. A commit that awaits a retry is dropped when it next runs.
             }
         }
     }

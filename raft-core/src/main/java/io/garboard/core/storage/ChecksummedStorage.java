@@ -145,7 +145,7 @@ public final class ChecksummedStorage extends ForwardingStorage {
         private static final int SPREAD = 0x9E3779B1;
 
         private final CRC32C crc = new CRC32C();
-        /** The last buffer checked. {@link #window} is a cached duplicate of it, whose position may be changed. */
+        /** The last buffer checked. It is read through its duplicate {@link #window}, to preserve its position. */
         private ByteBuffer memory = ByteBuffer.allocate(0);
 
         private ByteBuffer window = memory;

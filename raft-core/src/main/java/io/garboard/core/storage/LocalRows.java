@@ -21,8 +21,8 @@ import org.slf4j.LoggerFactory;
 public final class LocalRows {
 
     /**
-     * The key prefix of the index checkpoint's rows. It differs from an earlier release's prefix, because after a
-     * rollback that release would keep the rows without updating them.
+     * The key prefix of the index checkpoint's rows. It must differ from the prefix that an earlier release uses,
+     * because after a rollback that release would keep such rows without updating them.
      */
     public static final String CHECKPOINT = "key_index-c2.";
 
@@ -41,8 +41,8 @@ public final class LocalRows {
     }
 
     /**
-     * Deletes the member-local rows except the WAL ID, so that the next start reads and verifies every row. Only logs a
-     * failure. There must be no concurrent writer.
+     * Deletes the member-local rows, so that the next start reads and verifies every row. Keeps the WAL ID, and the
+     * digests of a {@link VerifiedStorage}. Only logs a failure. There must be no concurrent writer.
      */
     public static void delete(StateMachineStorage backend) {
         deleteRows(backend, false);

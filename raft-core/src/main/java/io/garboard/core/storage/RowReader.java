@@ -68,7 +68,7 @@ public final class RowReader implements AutoCloseable {
         if (pending.length == 0) {
             return view().get(table, keys, target);
         }
-        // Read each run of keys between two pending rows from the backend in one call.
+        // Read consecutive keys that have no pending row from the backend in one call.
         int copied = 0;
         for (int i = 0; i < keys.size(); i++) {
             byte[] value = pendingValue(table, keys.get(i));

@@ -119,7 +119,7 @@ final class TableDigests {
         return !table.equals(Tables.META) || !(LocalRows.contains(table, key) || ChecksummedStorage.isMark(key));
     }
 
-    /** Hashes a row. The key table's values are omitted: a revision never changes, so its key is enough. */
+    /** Hashes a row. In the key table only the key is hashed, since the content of a revision never changes. */
     private static long hash(Table table, byte[] key, byte[] value) {
         long hash = key.length;
         for (byte next : key) {

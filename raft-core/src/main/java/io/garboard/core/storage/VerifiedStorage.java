@@ -46,7 +46,7 @@ public final class VerifiedStorage extends ForwardingStorage {
         }
     }
 
-    /** Verifies a table's digest by scanning the table. Returns early once {@code cancelled} is true. */
+    /** Verifies a table's digest, if it has one, with a full scan. Returns early once {@code cancelled} is true. */
     public static void verify(ReadView view, Table table, BooleanSupplier cancelled) throws StorageException {
         try (RowCursor rows = view.scan(table, new byte[0], null)) {
             while (!cancelled.getAsBoolean() && rows.next()) {
@@ -55,7 +55,7 @@ public final class VerifiedStorage extends ForwardingStorage {
         }
     }
 
-    /** Verifies the checksum of every row, and the digest of every table. */
+    /** Reads every row, which verifies the row checksums and table digests if the backend has them. */
     public static void verifyAll(ReadView view) throws StorageException {
         for (Table table : Tables.ALL) {
             try (RowCursor rows = view.scan(table, new byte[0], null)) {
@@ -78,7 +78,6 @@ public final class VerifiedStorage extends ForwardingStorage {
         return rows * TableDigests.ROW_OVERHEAD_BYTES + valueBytes;
     }
 
-    /** The rows with a bad checksum. */
     public List<CorruptRow> corruptRows() throws StorageException {
         return backend.corruptRows();
     }

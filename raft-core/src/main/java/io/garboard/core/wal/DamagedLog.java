@@ -13,9 +13,10 @@ import org.jspecify.annotations.Nullable;
  * Salvages the entries after the applied index from a corrupt WAL that {@link WriteAheadLog#open} refuses.
  * {@link WriteAheadLog#replace} builds a new WAL from the result.
  *
- * <p>Every offset is searched for frames. A break in the checksum chain is a gap, which may have held votes, entries,
- * or a truncation of readable entries, so nothing is assumed about it. The hard state and the log end come from a frame
- * after the last gap. Entries up to that end that cannot be recovered count as {@link HardState#missing}.
+ * <p>Each segment with a valid header is searched to its end for frames. A break in the checksum chain is a gap, which
+ * may have held votes, entries, or a truncation of readable entries, so nothing is assumed about it. The hard state and
+ * the log end come from a frame after the last gap. Entries up to that end that cannot be recovered count as
+ * {@link HardState#missing}.
  *
  * <p>Confined to one thread.
  */
@@ -155,7 +156,7 @@ public final class DamagedLog {
             throw new IllegalStateException("no readable Raft hard state");
         }
         long lastIndex = applied.index() + entries().size();
-        // A commit index from after a gap may refer to entries that replaced the ones before the gap.
+        // Entries from before a gap may have been replaced since, so a later commit index does not apply to them.
         long known = isComplete() ? last.commitIndex() : commitIndexBeforeGap;
         long commitIndex = Math.min(Math.max(known, applied.index()), lastIndex);
         LogPosition missing = isComplete() || lastEnd.isBefore(last.missing()) ? last.missing() : lastEnd;

@@ -4,7 +4,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
-/** An open file. Used by one thread at a time. */
+/** An open file. Used by one thread at a time, except that {@link #fsync} may run concurrently with reads. */
 public interface DiskFile extends Closeable {
 
     long size() throws IOException;

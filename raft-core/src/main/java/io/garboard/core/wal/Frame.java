@@ -55,8 +55,8 @@ record Frame(ByteBuffer buffer, int at, int length) {
     /**
      * The decoded content of a frame.
      *
-     * @param state the hard state after this frame; null if unchanged, which only earlier versions wrote
-     * @param end the end of the log after this frame; null only in frames written by earlier versions
+     * @param state the hard state after this frame; null if an earlier release omitted it because it was unchanged
+     * @param end the end of the log after this frame; null only in frames written by earlier releases
      */
     record Records(
             List<Entry> entries,
@@ -159,11 +159,7 @@ record Frame(ByteBuffer buffer, int at, int length) {
         return align(HEADER_BYTES + (long) length);
     }
 
-    /**
-     * Decodes the frame's records.
-     *
-     * @throws IllegalArgumentException if a record is malformed, which a valid checksum rules out
-     */
+    /** Decodes the frame's records. They are assumed to be well-formed, since the frame's checksum is valid. */
     Records records() {
         ByteBuffer view = buffer.duplicate();
         view.limit(at + HEADER_BYTES + length).position(at + HEADER_BYTES);

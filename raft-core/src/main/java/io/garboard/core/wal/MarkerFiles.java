@@ -30,7 +30,7 @@ public record MarkerFiles(Disk disk, Path directory) {
         disk.fsyncDirectory(directory);
     }
 
-    /** Deletes the marker file if it exists, and fsyncs the directory. */
+    /** Durably deletes the marker file, if it exists. */
     public void remove(String name) throws IOException {
         if (contains(name)) {
             disk.delete(directory.resolve(name));

@@ -11,8 +11,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Replays the WAL's segments when it is opened. A torn write at the end, which a crash left incomplete before its
- * fsync, is truncated. Any other corruption is an error.
+ * Replays the WAL's segments when it is opened. Unreadable data at the end is truncated as a torn write, unless a later
+ * frame shows that it had been fsynced. Any other corruption is an error.
  */
 final class Recovery {
 
@@ -45,7 +45,6 @@ final class Recovery {
         return recovery.segments;
     }
 
-    /** The names of the segments, in order. */
     static List<String> segmentNames(Disk disk, Path directory) throws IOException {
         return disk.list(directory).stream().filter(Segment::isName).sorted().toList();
     }
@@ -127,7 +126,7 @@ final class Recovery {
 
     private void beginSegment(Segment segment) throws WalCorruptException {
         LogPosition start = segment.header().start();
-        // A crash may leave older segments partly deleted. If this one starts before those, restart the log here.
+        // A crash may leave only some of the dropped segments. If this one starts before their entries, discard those.
         if (segments.size() == 1 || start.index() + 1 < image.firstIndex()) {
             image.begin(start);
             return;

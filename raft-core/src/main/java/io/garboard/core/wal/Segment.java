@@ -161,7 +161,7 @@ final class Segment implements Closeable {
         return durable;
     }
 
-    /** Returns the checksum of the last frame, or else of the header, which the next frame must repeat. */
+    /** Returns the checksum that the next frame links to: the last frame's, or the header's if there is no frame. */
     int checksum() {
         return checksum;
     }

@@ -13,9 +13,9 @@ import org.slf4j.LoggerFactory;
 /**
  * The WAL's segments, oldest first. Appends go to the last one.
  *
- * <p>Confined to the WAL's thread. Invariants: a file gets a segment's name only after its header is fsynced, so every
- * such file has a valid header; sequence numbers ascend; only the last segment may have data that is not fsynced. After
- * an exception, the state on disk is unknown.
+ * <p>Confined to the WAL's thread. Sequence numbers ascend. Unless fsync is disabled, a file gets a segment's name only
+ * after its header is fsynced, so every such file has a valid header, and only the last segment may have data that is
+ * not fsynced. After an exception, the state on disk is unknown.
  */
 final class SegmentChain implements Closeable {
 
@@ -140,7 +140,7 @@ final class SegmentChain implements Closeable {
         segments.addLast(next.segment());
     }
 
-    /** Allocates a segment under a temporary name and writes its header, without an fsync. */
+    /** Allocates a segment under a temporary name, and writes its header. The header is not fsynced. */
     Unpublished prepare(Segment.Header header) throws IOException {
         SegmentAllocator.Blank blank = allocator.allocate();
         blank.file().write(header.encode(), 0);
@@ -166,7 +166,7 @@ final class SegmentChain implements Closeable {
 
     /** Deletes the segments before this sequence number, unless crash recovery could still need them. */
     void dropBefore(long sequence) throws IOException {
-        // Until the last segment has an fsynced frame, only earlier ones hold a durable term and vote.
+        // Until the last segment has an fsynced frame, the term and vote are durable only in earlier segments.
         if (options.fsync() && sequence == last().sequence() && last().durable() == Segment.Header.BYTES) {
             return;
         }
@@ -205,7 +205,7 @@ final class SegmentChain implements Closeable {
         fsyncDurations.observeNanos(System.nanoTime() - begin);
     }
 
-    /** Stops the background preallocation and deletion of files, and waits for both to end. */
+    /** Stops the background preallocation, and waits until it and the queued file deletions have finished. */
     void stopAllocating() {
         allocator.close();
     }

@@ -95,7 +95,7 @@ public final class WriteAheadLog implements LogReader, Closeable {
         return null;
     }
 
-    /** Returns whether the WAL was created but has no record, as after a crash before its first append. */
+    /** Returns whether the WAL is a single initial segment without a valid first frame, as before any append. */
     public static boolean isBlank(Disk disk, Path directory) throws IOException {
         List<String> names = Recovery.segmentNames(disk, directory);
         if (names.size() != 1 || Segment.sequenceOf(names.get(0)) != 1) {
@@ -315,7 +315,7 @@ public final class WriteAheadLog implements LogReader, Closeable {
         segments.replaceAll(fresh);
     }
 
-    /** Drops the segments that hold only entries below {@code index}. Some lower entries may therefore remain. */
+    /** Drops the segments that precede the one with entry {@code index}, if any. Some lower entries may remain. */
     public void dropBelow(long index) throws IOException {
         if (index <= firstIndex() || index > lastIndex()) {
             return;
@@ -345,7 +345,7 @@ public final class WriteAheadLog implements LogReader, Closeable {
         append(List.of(), null, true);
     }
 
-    /** Drops the segments that hold only entries up to and including {@code index}, which may be the last entry. */
+    /** Drops the segments that hold only entries up to {@code index}, inclusive. The last segment is always kept. */
     public void dropUpTo(long index) throws IOException {
         if (index != lastIndex()) {
             dropBelow(index + 1);
@@ -432,7 +432,6 @@ public final class WriteAheadLog implements LogReader, Closeable {
         return bytesWritten;
     }
 
-    /** How many bytes the segments take on disk. */
     public long sizeBytes() {
         return segments.sizeBytes();
     }

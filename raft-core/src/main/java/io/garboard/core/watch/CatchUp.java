@@ -116,7 +116,7 @@ final class CatchUp {
             watchers.sync(first);
             return;
         }
-        // While the response queues are at their shared memory limit, little of a large batch would fit.
+        // Read only a small batch while the response queues are at their shared limit, since few events would fit.
         boolean backlogFull = counters.isBacklogFull(config);
         Fetch next = new Fetch(first, backlogFull ? SMALL_BATCH_BYTES : config.historyBytesMax());
         if (dispatcher.revision() - from < INLINE_REVISIONS_MAX) {
@@ -167,7 +167,7 @@ final class CatchUp {
             wake.run();
         }
 
-        /** Prefetches the events' previous values, up to one response's size, so the watch loop finds them cached. */
+        /** Prefetches previous values in one key range, up to a size limit, so the watch loop finds them cached. */
         private void cachePrevious(Batch read) throws StorageException {
             long bytes = 0;
             for (RevisionEvents change : read.changes()) {
@@ -201,7 +201,7 @@ final class CatchUp {
         }
     }
 
-    /** Dispatches one key range of a revision too large to read whole. If still too large, cancels its watchers. */
+    /** Dispatches one key range of an oversized revision, or cancels its watchers if that is still too large. */
     private void dispatchPart(Batch part, long revision, Watcher first) throws StorageException {
         List<Watcher> sameRange = participants(revision, revision);
         sameRange.removeIf(watcher -> !watcher.range.equals(first.range));

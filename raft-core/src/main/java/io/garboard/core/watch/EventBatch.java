@@ -19,8 +19,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The events of one key range that are being dispatched. Each event is encoded once, and watchers that want the same
- * events in the same form share one response. Confined to the watch loop.
+ * The events of one key range that are being dispatched. Encodings are cached, and watchers that want the same events
+ * in the same form share one response. Confined to the watch loop.
  */
 final class EventBatch {
 
@@ -29,13 +29,13 @@ final class EventBatch {
     /** The events, in ascending order of revision. */
     private final List<EncodedEvent> events = new ArrayList<>(1);
 
-    /** The cached responses that cover the whole batch, by {@link Watcher#variant}. */
+    /** The cached responses that start at the batch's first event, by {@link Watcher#variant}. */
     private final @Nullable SharedResponse[] whole = new @Nullable SharedResponse[Watcher.VARIANTS];
 
     /** The responses whose {@code prev_kv} values are read in the background, by {@link Watcher#variant}. */
     private final @Nullable SharedResponse[] deferred = new @Nullable SharedResponse[Watcher.VARIANTS];
 
-    /** The responses that skip the batch's earliest events, keyed by the first included index and the variant. */
+    /** The cached responses that start at a later event, keyed by that event's index and the watcher's variant. */
     private final Map<Integer, SharedResponse> suffixes = new HashMap<>(0);
 
     private WatchReads.@Nullable Lane lane;
@@ -204,8 +204,8 @@ final class EventBatch {
     }
 
     /**
-     * An event and its encoding as {@code mvccpb.Event}. It is encoded lazily, once without and once with the previous
-     * row, whatever the number of watchers and ranges. Rows are copied, never decoded.
+     * An event and its encoding as {@code mvccpb.Event}. The watch loop encodes it lazily, with or without the previous
+     * row, and caches both forms for all watchers and ranges. Rows are copied, never decoded.
      *
      * <p>Layout: {@code type} = 1 (absent for a put), {@code kv} = 2, {@code prev_kv} = 3.
      */

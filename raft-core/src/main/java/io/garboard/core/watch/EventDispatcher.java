@@ -119,7 +119,7 @@ final class EventDispatcher {
     private void sendNew(ResponseHeader header, Watcher watcher) throws StorageException {
         SharedResponse response;
         try {
-            // Fragmenting needs exact sizes, so a response that may be fragmented is not built in the background.
+            // Fragmenting needs the exact size, so build in the background only what is too small to be fragmented.
             SharedResponse deferred = watcher.range.events.deferred(
                     header, watcher.variant, watcher.fragment ? fragmentBytes / 2 : revisionBytesMax(), reads);
             response = deferred != null ? deferred : response(header, revision, watcher);
@@ -169,7 +169,7 @@ final class EventDispatcher {
                 .build());
     }
 
-    /** Queues the response for the watcher. Returns false, having queued nothing, if the stream's queue is full. */
+    /** Queues the response, if it has events. Returns false, having queued nothing, if the stream's queue is full. */
     private boolean send(Watcher watcher, SharedResponse response) {
         if (response.count() == 0) {
             return true;

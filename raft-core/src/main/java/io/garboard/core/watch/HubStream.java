@@ -41,7 +41,7 @@ final class HubStream implements WatchStream {
     long nextProgressNanos;
     /** Breaks ties between streams whose progress notifications are due in the same nanosecond. */
     long progressNumber;
-    /** The authenticated user of this stream; empty while authentication is disabled. */
+    /** The authenticated user of this stream; empty if none has been identified, as without authentication. */
     String user = "";
 
     final RequestContext context;
@@ -155,8 +155,8 @@ final class HubStream implements WatchStream {
         private static final int OVERHEAD_BYTES = 64;
 
         /**
-         * Once the queue holds {@code responsesMax} divided by this number, further responses for the same watcher are
-         * merged. By default that is at 128 queued responses, as in etcd.
+         * Responses for the same watcher may be merged once the queue length reaches {@code responsesMax} divided by
+         * this number. By default that is at 128 queued responses, as in etcd.
          */
         private static final int MERGE_THRESHOLD_DIVISOR = 128;
 
@@ -164,7 +164,7 @@ final class HubStream implements WatchStream {
 
         private final ArrayDeque<QueuedResponse> queue = new ArrayDeque<>(4);
 
-        /** By watch id, the last queued response, provided that later events may still be merged into it. */
+        /** Maps a watch id to its last queued response, as long as later events may be merged into that response. */
         private final Map<Long, QueuedResponse> mergeable = new HashMap<>(0);
 
         /** The number of queued responses, counting each part of a merged response. */
@@ -209,7 +209,7 @@ final class HubStream implements WatchStream {
             return true;
         }
 
-        @SuppressWarnings("ReferenceEquality") // consecutive uses of one instance count its size once
+        @SuppressWarnings("ReferenceEquality") // a response that is queued repeatedly in a row is charged once
         private void enqueue(SharedResponse response, long watchId, boolean mayMerge) {
             int cost = OVERHEAD_BYTES + (response == last ? 0 : response.sizeBytes());
             last = response;

@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
  * Delivers every change of the key space to its watchers.
  *
  * <p>{@link #publish}, {@link #open} and the streams' methods are thread-safe and never block: they queue work for the
- * watch loop and wake it. All work happens in {@link #step}, which is confined to the watch loop, or to a test that
- * steps the hub itself. The hub uses only the clock that it is given.
+ * watch loop and wake it. Apart from background reads, all work happens in {@link #step}, which is confined to the
+ * watch loop, or to a test that steps the hub itself. The hub uses only the clock that it is given.
  *
  * <p>A watcher is <i>synced</i> while it gets events as they are published. It becomes <i>unsynced</i> when it starts
  * in the past, when its stream's response queue is full, or when the queue from the apply loop overflows. It then reads
@@ -138,7 +138,7 @@ public final class WatchHub implements WatchService {
             published.skip(
                     changes.get(0).revision(), changes.get(changes.size() - 1).revision());
         }
-        // Read the flag again: a watcher created meanwhile must catch up on the skipped revisions.
+        // Read "watched" again: a watcher created meanwhile needs the loop to catch up on the skipped revisions.
         if (watched) {
             wake();
         }
@@ -266,7 +266,7 @@ public final class WatchHub implements WatchService {
      * The changes that the watch loop takes from the publish queue at once.
      *
      * @param changes in ascending order of revision
-     * @param skippedFrom the first revision that was skipped, above all in {@code changes}; 0 if none was
+     * @param skippedFrom the first skipped revision, which follows those in {@code changes}; 0 if none was skipped
      * @param skippedTo the last revision that was skipped
      */
     private record PublishedChanges(Queue<RevisionEvents> changes, long skippedFrom, long skippedTo) {
@@ -293,7 +293,10 @@ public final class WatchHub implements WatchService {
             this.bytesMax = config.publishedBytesMax();
         }
 
-        /** Queues the changes, or records them as skipped if the queue is full. Never waits for room. */
+        /**
+         * Queues the changes, and never waits. If the queue is full, or a change has no events, that change and the
+         * later ones are recorded as skipped until the next {@link #take}.
+         */
         synchronized void add(List<RevisionEvents> published) {
             for (int i = 0; i < published.size(); i++) {
                 RevisionEvents change = published.get(i);

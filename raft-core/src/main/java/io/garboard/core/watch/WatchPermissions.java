@@ -41,6 +41,6 @@ public interface WatchPermissions {
     /** Returns the caller's user name. Later checks use the name, so that a watch outlives the caller's token. */
     String userOf(RequestContext context);
 
-    /** Whether a user still may watch a range. */
+    /** Returns whether the user is still permitted to watch the range. */
     boolean permits(String user, KeyRange range);
 }

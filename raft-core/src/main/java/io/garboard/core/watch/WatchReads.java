@@ -9,7 +9,7 @@ import java.util.ArrayDeque;
 import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
-/** Runs backend reads for the watch loop, which must not wait for the disk. Until {@link #start}, they run inline. */
+/** Runs backend reads in the background, to keep them off the watch loop. Until {@link #start}, they run inline. */
 final class WatchReads {
     private static final int THREADS = 16;
     private static final int THREADS_PER_LANE = 4;

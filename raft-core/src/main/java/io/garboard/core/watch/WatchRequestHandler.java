@@ -146,9 +146,9 @@ final class WatchRequestHandler {
     }
 
     /**
-     * Handles a progress request, or returns false if it must wait for undispatched events. Sends nothing unless all of
-     * the stream's watchers are synced; the client retries. As in etcd, a watcher canceled by a compaction counts as
-     * unsynced until its client cancels it too.
+     * Handles a progress request, or returns false if it must wait for undispatched events. Sends nothing if the stream
+     * has no watcher, or one that is unsynced or starts in the future; the client retries. As in etcd, a watcher
+     * canceled by a compaction counts as unsynced until its client cancels it too.
      */
     private boolean progress(HubStream stream) {
         long now = history.currentRevision();

@@ -17,7 +17,7 @@ final class Watcher {
     enum State {
         /** The watcher is up to date, and gets events as they are published. */
         SYNCED,
-        /** The watcher reads from history, and its stream has room for responses. */
+        /** The watcher is behind, and is queued to read from history. */
         UNSYNCED,
         /** The watcher will read from history once its stream has room again. The name is etcd's. */
         VICTIM,

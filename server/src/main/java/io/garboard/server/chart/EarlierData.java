@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 public record EarlierData(Reader namespace, String release) {
 
     private static final int MEMBERS_MAX = 7;
-    /** The most by which a new PVC precedes its StatefulSet Pod. An older PVC was used by an earlier Pod. */
+    /** How long before its StatefulSet Pod a new PVC may be created. An older PVC was used by an earlier Pod. */
     private static final Duration CREATION_TOLERANCE = Duration.ofSeconds(10);
 
     /** Reads the Kubernetes object at a path such as {@code pods/web}. Returns a {@code MissingNode} if absent. */

@@ -107,7 +107,7 @@ public record ReleaseSecrets(
         }
         if (isDue(files) || !present.covers(hosts)) {
             Map<String, String> renewed = certificate(use, subject, present.hostsWith(hosts));
-            // The user has added CAs, which must stay trusted.
+            // If the user has added CAs to ca.crt, leaves that file unchanged, so that they stay trusted.
             if (CertificateFile.of(files.get("ca.crt")).certificates().size() > 1) {
                 renewed.remove("ca.crt");
             }
@@ -165,7 +165,7 @@ public record ReleaseSecrets(
     private void refuseLostAuthorities() throws IOException {
         for (String use : AUTHORITIES) {
             Map<String, String> files = store.get(release + "-" + use);
-            // The make-secrets script can use the same CA names, but its keys are SEC 1, not PKCS #8.
+            // Only a PKCS #8 key is this hook's. The make-secrets script may use the same CA names, but SEC 1 keys.
             if (files != null
                     && files.getOrDefault("tls.key", "").contains("BEGIN PRIVATE KEY")
                     && CertificateFile.of(files.get("tls.crt")).hasIssuer("CN=" + authorityName(use))) {

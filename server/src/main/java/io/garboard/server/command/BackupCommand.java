@@ -94,7 +94,7 @@ final class BackupCommand {
             }
         }
 
-        /** Returns the lineages that match the flags. Throws if the store has no matching backup. */
+        /** Returns the lineage of {@code --timeline}, or else those not replaced. Throws if no backup matches. */
         List<StoredLineage> candidates(BackupStore store, Catalog all) throws IOException {
             Catalog catalog = ofCluster(all);
             if (catalog.files().isEmpty()) {

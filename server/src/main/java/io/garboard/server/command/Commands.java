@@ -64,7 +64,7 @@ public final class Commands implements Runnable {
         this(environment, out, err, "");
     }
 
-    /** Sets up only the subcommand named {@code first}, as reading annotations is slow; or all if none matches. */
+    /** Sets up only the subcommand {@code first}, since reading annotations is slow. If it is unknown, sets up all. */
     Commands(Map<String, String> environment, PrintStream out, PrintStream err, String first) {
         this.environment = environment;
         this.out = new PrintWriter(out, true, StandardCharsets.UTF_8);

@@ -148,7 +148,7 @@ final class InspectCommand implements Callable<Integer> {
             next = "does not serve while the backup store shows that a restore has replaced this data. Otherwise: "
                     + next;
         }
-        // Scripts match these names, and know a forced start as "Start".
+        // Scripts depend on these step names, and expect "Start" even with --force-new-cluster.
         String stepName = step instanceof Step.Run ? "Start" : step.getClass().getSimpleName();
         json.putObject("nextStart").put("step", stepName).put("description", next);
         output.result("next start: " + next, json);

@@ -35,7 +35,7 @@ final class LeadingFlags {
         return moved;
     }
 
-    /** Whether {@code next} is the flag's value. If in doubt it is, so that no usage error echoes a password. */
+    /** Whether {@code next} is the flag's value. Assumes so in doubt, so that no usage error echoes a password. */
     private static boolean isValue(CommandLine command, String flag, String next) {
         return takesValue(command, flag)
                 || !(flag.contains("=")

@@ -21,7 +21,7 @@ final class ManPage {
                     .map(ManPage::sections)
                     .collect(Collectors.joining());
         }
-        // Guards each line, since roff reads a leading dot or apostrophe as a macro call.
+        // Prefixes each line with a zero-width escape, since roff reads a leading dot or apostrophe as a macro call.
         String help = escape(command.getUsageMessage(CommandLine.Help.Ansi.OFF)).replaceAll("(?m)^", "\\\\&");
         return ".SS " + escape(command.getCommandSpec().qualifiedName()) + "\n.nf\n" + help + ".fi\n";
     }

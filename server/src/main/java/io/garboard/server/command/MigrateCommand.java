@@ -27,7 +27,6 @@ import picocli.CommandLine.Spec;
         })
 final class MigrateCommand implements Callable<Integer> {
 
-    /** The last progress line that was printed, kept in order to suppress duplicates. */
     private String lastProgressLine = "";
 
     @Spec

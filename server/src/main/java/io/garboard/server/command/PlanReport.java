@@ -92,7 +92,7 @@ record PlanReport(Output output, Selection selection, PastState past, Alternativ
         return action.name().toLowerCase(Locale.ROOT);
     }
 
-    /** Prints the plan as one line of JSON. The output is streamed, because there may be many keys. */
+    /** With {@code -w json}, prints the plan on one line. The output is streamed, because there may be many keys. */
     void json(List<Step> steps, boolean dryRun) {
         if (!output.isJson()) {
             return;

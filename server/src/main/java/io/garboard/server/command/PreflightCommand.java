@@ -87,7 +87,7 @@ final class PreflightCommand implements Callable<Integer> {
     private @Nullable ServerConfig config;
     private List<Member> members = List.of();
 
-    /** The largest {@code dbSizeInUse} among the members, since any member's data may be the one imported. */
+    /** The largest {@code dbSizeInUse} that a member has reported, since any voter's data may be the one imported. */
     private long dataBytes;
 
     private interface Check {

@@ -38,7 +38,7 @@ public final class ServerHelp {
                 """.formatted(program);
     }
 
-    /** Prints all flags by section, and marks those that Garboard ignores or rejects. */
+    /** Prints the program's flags by section, and marks those that Garboard ignores or rejects. */
     public static void print(String program, PrintStream out) {
         new CommandLine(spec(program)).usage(out);
     }

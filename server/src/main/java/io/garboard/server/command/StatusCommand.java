@@ -112,7 +112,7 @@ final class StatusCommand implements Callable<Integer> {
             try {
                 client.call(method, whole -> response.clear().mergeFrom(whole));
             } catch (IOException e) {
-                // Keeps the partial overview, which describes the outage that also prevents the login.
+                // Keeps the partial overview, since the outage that it describes may be what prevents the login.
             }
         }
         return response.build();

@@ -44,7 +44,7 @@ public record StatusQuery(Transport transport, InstantSource clock) {
                     + ". If that is intended, ask them one at a time. Otherwise the cluster has split. "
                     + ProblemCode.CLUSTER_SPLIT.of("").nextStep() + " See docs/" + ProblemCode.CLUSTER_SPLIT.runbook());
         }
-        // Checks for a split before querying more members, whose loopback URLs may lead to a copy on this machine.
+        // Checks for a split first, since other members' loopback URLs may lead to a local copy of the cluster.
         Optional<Finding> split = Splits.among(responses, clock.instant());
         responses.addAll(askUnreached(Overviews.combine(responses), endpoints, clusters));
         OverviewResponse.Builder overview = Overviews.combine(responses).toBuilder();

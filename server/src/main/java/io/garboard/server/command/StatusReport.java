@@ -19,7 +19,7 @@ public record StatusReport(OverviewResponse overview, Map<String, String> failur
     private static final int URGENT = 4;
     private static final Pattern LOCAL = Pattern.compile("unixs?:|(https?://)?(127\\.|localhost:|\\[::1])");
 
-    /** Returns the exit code, based on the problems and on the members' roles, which show a fresh failure sooner. */
+    /** Returns the exit code. Member roles count too, as they reveal a failure before it is reported as a problem. */
     public int exitCode() {
         boolean lacksVoter =
                 overview.getFactsList().stream().anyMatch(fact -> fact.getName().equals("majority"));

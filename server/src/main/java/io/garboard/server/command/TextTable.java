@@ -13,7 +13,7 @@ final class TextTable {
 
     private final List<Object[]> rows = new ArrayList<>();
 
-    /** Adds a row. A column is left-aligned if its last cell is a {@link String}, and otherwise right-aligned. */
+    /** Adds a row. The last row decides the alignment: left for a {@link String} cell, and otherwise right. */
     TextTable add(Object... cells) {
         rows.add(Stream.of(cells)
                 .map(cell -> cell instanceof String text ? Printable.escape(text) : cell)

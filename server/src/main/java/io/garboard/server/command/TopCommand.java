@@ -43,7 +43,7 @@ final class TopCommand implements Callable<Integer> {
         PrintWriter out = output.out();
         boolean repeats = !once && !output.isJson() && Boolean.getBoolean("garboard.terminal");
         try (MemberClient client = member.open()) {
-            // The member starts to count traffic when it receives the first request.
+            // The member starts to count traffic when it is first asked for these statistics.
             TrafficResponse traffic = ask(client);
             do {
                 do {

@@ -109,7 +109,8 @@ final class UndeleteCommand implements Callable<Integer> {
                     try {
                         past = Cascade.add(cluster, selection, past, spool);
                     } catch (IOException e) {
-                        // If the search lacks permission or its revision is compacted, dependents are left out.
+                        // Continues without dependents only if permission is denied, or the revision predates the
+                        // history.
                         if (!LiveCluster.is(EtcdError.PERMISSION_DENIED, e)
                                 && past.oldestSearched() <= past.revision()) {
                             throw new IOException(

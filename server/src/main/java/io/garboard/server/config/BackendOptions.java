@@ -12,7 +12,7 @@ import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The parsed {@code --backend-option} items, {@code [BACKEND:]KEY[@file]=VALUE}. Errors never quote a value. */
+/** The parsed {@code --backend-option} items, {@code [BACKEND:]KEY[@file]=VALUE}. Errors quote no secret. */
 public final class BackendOptions {
 
     private static final Pattern ITEM =
@@ -69,7 +69,6 @@ public final class BackendOptions {
         return options;
     }
 
-    /** Returns the backend names that occur as option prefixes. */
     public List<String> backends() {
         return values.keySet().stream()
                 .map(Name::backend)

@@ -87,8 +87,8 @@ final class ConfigFile {
     }
 
     /**
-     * Rejects the file if release 682fa369 would derive another data directory from it, and that one may hold data: the
-     * member would start empty. That release ignores YAML merge keys, and keys that are not in lower case.
+     * Keeps an upgraded member from starting empty: rejects the file if earlier releases derive another data directory
+     * from it, which may hold data. Release 682fa369 ignores YAML merge keys, and keys that are not in lower case.
      */
     static void refuseMovedData(YamlDocument document, FlagValues flags, Path workingDirectory) throws ConfigException {
         if (!document.literal("data-dir").isEmpty()) {
@@ -161,7 +161,7 @@ final class ConfigFile {
                     shownAs + " in " + file + " has only an empty name: give a name, or remove the key");
         }
         if (flagName.equals("restore-to-revision") && text.isEmpty()) {
-            // An empty value must count as set: only a missing key means the newest backup.
+            // Record an empty value as an explicit 0, since only a missing key may select the newest backup.
             text = "0";
         }
         // As in etcd, an empty value keeps the default, so a sample file with empty values works.

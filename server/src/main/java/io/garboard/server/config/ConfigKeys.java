@@ -10,7 +10,7 @@ import java.util.Map;
  */
 final class ConfigKeys {
 
-    /** Sections of etcd's file, and the flags that their keys stand for. */
+    /** The sections of the configuration file, and the flags that their keys stand for. */
     static final Map<String, Map<String, String>> SECTIONS = Map.of(
             "client-transport-security",
             Map.of(

@@ -40,7 +40,7 @@ public final class ConfigLoader {
     public record Parsed(
             Request request, FlagValues values, boolean fromFile, List<String> warnings, List<String> shownArguments) {
 
-        /** Whether the operator wants TLS or encryption. */
+        /** Returns whether any setting suggests that TLS or encryption is used. */
         public boolean wantsCrypto() {
             return values.isExplicit("encryption-config")
                     || values.isExplicit("cert-file")
@@ -145,7 +145,7 @@ public final class ConfigLoader {
         }
     }
 
-    /** Validates the flag values of {@code garboard proxy}, and rejects flags that apply only to a member. */
+    /** Validates the flag values of {@code garboard proxy}. Rejects member-only flags with non-default values. */
     public static UpstreamProxyConfig validateProxy(Parsed parsed) throws ConfigException {
         FlagValues flags = parsed.values();
         List<String> warnings = new ArrayList<>(parsed.warnings());
@@ -181,7 +181,7 @@ public final class ConfigLoader {
 
     private static void checkAdvertisedClientUrls(FlagValues flags, boolean fromFile) throws ConfigException {
         List<ListenUrl> urls = flags.urls("advertise-client-urls");
-        // etcd requires --advertise-client-urls only on the command line; with a file, the default applies.
+        // etcd requires --advertise-client-urls with --listen-client-urls, except in a configuration file.
         boolean missing =
                 !fromFile && flags.isExplicit("listen-client-urls") && !flags.isExplicit("advertise-client-urls");
         if (missing || urls.isEmpty()) {

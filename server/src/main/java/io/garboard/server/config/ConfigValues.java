@@ -98,8 +98,9 @@ final class ConfigValues {
     }
 
     /**
-     * Returns whether a restore or continue-from value must be read as a float. The member name must, in order to match
-     * {@code name}. So must an id like 12e45678: earlier releases recorded it as Infinity, and it must not run again.
+     * Returns whether a restore or continue-from value must be normalized like a YAML float. This applies to the member
+     * name, which must match {@code name}. It also applies to an id such as 12e45678, which earlier releases recorded
+     * as Infinity: under another id, the operation would run again.
      */
     private static boolean identifiesDecision(String flag, String number) {
         return flag.equals("continue-from-member")

@@ -18,8 +18,8 @@ final class ConnectionFlags {
     private static final int DEFAULT_CONNECTION_BYTES = 64 << 20;
 
     /**
-     * Connection buffers by default get the direct memory divided by this number. The rest is for the buffer pools, and
-     * for responses that are still being built and do not count against the limit yet.
+     * By default, the connection buffers may use one of this many equal parts of the direct memory. The rest is for the
+     * buffer pools, and for responses that are still being built and do not count against the limit yet.
      */
     private static final int DIRECT_MEMORY_PARTS = 6;
 
@@ -51,7 +51,7 @@ final class ConnectionFlags {
                 connections, timeoutMillis, oneBytes, allBytes, flags.number("max-connections") != 0);
     }
 
-    /** Returns how many connections fit in three fifths of the heap, at 20 KiB each (mutual TLS and one watch). */
+    /** Returns how many connections fit in 3/5 of the usable heap, at 20 KiB each (mutual TLS and one watch). */
     private static int connectionsByHeap() {
         return (int) Math.min(Integer.MAX_VALUE, HeapShare.usableBytes() / 5 * 3 / (20 << 10));
     }

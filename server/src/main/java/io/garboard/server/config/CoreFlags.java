@@ -37,7 +37,7 @@ import java.util.regex.Pattern;
  */
 public final class CoreFlags {
 
-    /** One read thread per CPU, and at least two. A small heap gets fewer, as each holds a view and row positions. */
+    /** One read thread per CPU, but at most one per 64 MiB of heap, since each read holds memory. At least two. */
     private static final int READ_THREADS = (int) Math.max(
             2,
             Math.min(

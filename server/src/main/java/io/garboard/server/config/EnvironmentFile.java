@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
 /** Reads variables by the rules of systemd's {@code EnvironmentFile}. A line may also begin with {@code export}. */
 public final class EnvironmentFile {
 
-    /** Matches an assignment, or any other line. Quotes and a backslash continue a value on the next line. */
+    /** Matches an assignment, or any other line. A value may span lines inside quotes, or after a backslash. */
     private static final Pattern LINE = Pattern.compile(
             "\\h*(?:export\\h+)?(?<name>\\w+)\\h*=\\h*"
                     + "(?:'(?<single>[^']*)'|\"(?<double>(?:[^\"\\\\]|\\\\.)*+)\")?\\h*"

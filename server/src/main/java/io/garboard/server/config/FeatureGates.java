@@ -61,7 +61,7 @@ public record FeatureGates(Map<Gate, Boolean> enabled) {
     /**
      * Parses {@code A=true,B=false}. A gate that is named explicitly overrides AllAlpha and AllBeta, in any order.
      *
-     * @throws ConfigException with etcd's text, for an unknown gate, a missing or bad value, or a missing prerequisite
+     * @throws ConfigException for an unknown gate, a missing, bad or conflicting value, or a missing prerequisite
      */
     public static FeatureGates parse(String text) throws ConfigException {
         Map<String, Boolean> named = new HashMap<>();

@@ -47,7 +47,7 @@ public final class ProxyFlags {
                 PeerConfig.Timing.DEFAULT.withProbes(PeerConfig.Timing.DEFAULT.probeMillis(), readTimeoutMillis(flags));
     }
 
-    /** Generates the certificates for {@code --auto-tls}, unless they exist. Lock the data directory first. */
+    /** Generates missing self-signed certificates for clients and peers. Lock the data directory first. */
     public void generateCertificates() throws IOException {
         tls.generateCertificates();
     }

@@ -69,7 +69,7 @@ public final class SelfManagedFlags {
                     + " --continue-from-id and --continue-from-member");
         }
         if (flags.bool(EXTERNAL)) {
-            // Given as a flag, a restore or continue-from setting would be carried out by each member separately.
+            // Rejects restore and continue-from flags, since each member would carry them out on its own.
             String other = setting != null ? setting : firstGiven(flags, List.of("leave-file"));
             if (other != null) {
                 throw new ConfigException("--" + other + " cannot be used with --" + EXTERNAL
@@ -182,7 +182,7 @@ public final class SelfManagedFlags {
         }
     }
 
-    /** @param inEffect false for the leave file, which must not change {@link #hasEmptySetting} */
+    /** @param inEffect whether to warn of empty settings and record them; false when reading the leave file */
     private ClusterGoal goal(FlagValues values, InitialCluster cluster, boolean inEffect) throws ConfigException {
         Map<String, List<String>> members = new TreeMap<>(cluster.members());
         if (members.containsKey(cluster.name())) {
@@ -238,7 +238,7 @@ public final class SelfManagedFlags {
         }
         String to = values.string("restore-to").strip();
         long revision = values.number("restore-to-revision");
-        // An empty target, as a script passes for an unset variable, must not restore the newest state.
+        // An empty time or revision, as from a script's unset variable, must not restore the newest state.
         if (to.isEmpty()
                 && revision == 0
                 && (values.isExplicit("restore-to") || values.isExplicit("restore-to-revision"))) {

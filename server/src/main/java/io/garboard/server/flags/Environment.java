@@ -33,7 +33,8 @@ public final class Environment {
     }
 
     /**
-     * Sets flags in {@code builder} from environment variables, and fails if one conflicts with the command line.
+     * Sets flags in {@code builder} from environment variables. Fails if one conflicts with the command line, except
+     * that the {@code GARBOARD_} variable of a flag in {@link ServerFlags#OWN} is ignored instead.
      *
      * @return warnings about unrecognized, ignored and obsolete variables
      */
@@ -79,7 +80,7 @@ public final class Environment {
             if (!variable.startsWith(OWN_PREFIX) || !ServerFlags.OWN.contains(flag.name())) {
                 throw shadowed(variable);
             }
-            // Only warn, because earlier releases start when both are set.
+            // Only warn: earlier releases accept this combination, so an upgrade must not fail on it.
             warnings.add(variable + " is ignored, because --" + flag.name() + " or " + flag.variable(ETCD_PREFIX)
                     + " is set");
         } else if (!value.isEmpty()) {
@@ -93,7 +94,7 @@ public final class Environment {
                 + " (either unset environment variable or disable flag)");
     }
 
-    /** Sets the flag that replaces an obsolete variable, and returns a warning. Only feature gates may be set twice. */
+    /** Applies an obsolete variable, and returns a warning. Fails if its new flag is set, except for feature gates. */
     private static String setSuccessor(Successor successor, String variable, String value, FlagValues.Builder builder)
             throws FlagException {
         if (successor.valuePrefix().isEmpty()

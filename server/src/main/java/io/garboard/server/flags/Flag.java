@@ -44,7 +44,7 @@ public record Flag(
     /** How an explicitly set flag is treated. */
     public enum Effect {
         SUPPORTED,
-        /** The flag is ignored with a warning, so that manifests written for etcd keep working. */
+        /** A non-default value is ignored with a warning, so that manifests written for etcd keep working. */
         NONE,
         /** A non-default value fails the start, because running without the requested feature would be unsafe. */
         REJECTED
@@ -66,7 +66,7 @@ public record Flag(
         REVISION,
         /** A {@link java.time.Duration} in Go's notation ({@code 1h30m}, {@code 100ms}). */
         DURATION,
-        /** Comma-separated URLs without duplicates: a {@link List} of {@link ListenUrl}; empty text is an empty list. */
+        /** Comma-separated URLs, each kept once: a {@link List} of {@link ListenUrl}. Empty text is an empty list. */
         URLS,
         /** Comma-separated words, each kept once, in order: a {@link List} of {@link String}. */
         STRINGS,

@@ -61,7 +61,7 @@ public final class FlagValues {
         return ((List<?>) value(name)).stream().map(String.class::cast).toList();
     }
 
-    /** Returns a copy with {@code mapping} applied to each explicitly set string value, such as a path. */
+    /** Returns a copy with {@code mapping} applied to the value of each explicitly set {@code STRING} flag. */
     public FlagValues mapTexts(UnaryOperator<String> mapping) {
         Map<String, Object> mapped = new HashMap<>(values);
         mapped.replaceAll((name, value) -> value instanceof String text ? mapping.apply(text) : value);

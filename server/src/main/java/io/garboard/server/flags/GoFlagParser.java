@@ -70,7 +70,7 @@ public final class GoFlagParser {
         }
     }
 
-    /** Sets one flag, taking its value from the next argument if it needs one; returns the next argument to read. */
+    /** Sets one flag, taking its value from the next argument if needed. Returns the index to continue at. */
     private int apply(String name, Optional<String> inline, List<String> arguments, int next) throws FlagException {
         Optional<Flag> found = ServerFlags.find(name);
         Optional<Successor> successor = found.isPresent() ? Optional.empty() : RemovedFlags.successor(name);

@@ -44,7 +44,7 @@ public record BackupSegment(BackupStore store, RestorePlan span, SavedValues val
         scan.end();
     }
 
-    /** Returns encrypted temporary storage, since the backup store's encryption may be all that protects Secrets. */
+    /** Returns temporary storage. It is encrypted, because rows read from a backup may hold plaintext Secrets. */
     private BoltSieve.Storage storage() {
         ScratchFile scratch = new ScratchFile(tempDir);
         return new BoltSieve.Storage() {

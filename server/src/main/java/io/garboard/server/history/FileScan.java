@@ -51,7 +51,7 @@ final class FileScan {
         scannedRevision = Math.max(scannedRevision, last);
     }
 
-    /** Whether the key is selected, a Lease used to estimate times, or the proxies' keyring. Thread-safe. */
+    /** Whether the key is selected, is a Lease that dates revisions, or holds the proxies' keyring. Thread-safe. */
     boolean isWanted(ByteString key) {
         return selected.test(key) || clock.range().contains(key) || key.equals(ProxyKeys.ENCRYPTION);
     }

@@ -12,7 +12,7 @@ import io.garboard.etcdproxy.encryption.ProxyKeys;
 import io.garboard.undelete.cluster.LiveCluster;
 import java.io.IOException;
 
-/** Refuses to write into the etcd behind encrypting proxies, where a restored Secret would be stored in clear. */
+/** Refuses writes that bypass the proxies that encrypt for an etcd, since Secrets would be stored in clear. */
 public final class ProxyBypass {
     private ProxyBypass() {}
 

@@ -35,7 +35,7 @@ public final class SavedValues implements AutoCloseable {
     private @Nullable StateDecryption member;
     private boolean searchedFile;
 
-    /** The values that the proxies' keyring has had, oldest first within a file. */
+    /** The versions of the proxies' keyring found so far, oldest first within each file. */
     private final Set<ByteString> proxyStates = new LinkedHashSet<>();
 
     private @Nullable ProxyDecryption proxies;
@@ -46,7 +46,8 @@ public final class SavedValues implements AutoCloseable {
     /**
      * Creates an instance that opens the key service when the first value needs it.
      *
-     * @param withProxyValues whether to decrypt what proxies encrypted; false if the target might store it in clear
+     * @param withProxyValues whether to decrypt values that proxies encrypted; false if the cluster that they are
+     *     restored to might store them in clear
      */
     public SavedValues(@Nullable Path encryptionConfig, @Nullable Path pluginDir, boolean withProxyValues) {
         this.config = encryptionConfig;
@@ -62,7 +63,7 @@ public final class SavedValues implements AutoCloseable {
         }
     }
 
-    /** Decrypts a row. On failure, returns it unchanged with the reason, so that other keys can still be restored. */
+    /** Decrypts a row. An undecryptable one is returned unchanged with the reason, so others can still be restored. */
     Row decrypt(SavedState from, KeyValue row, @Nullable Instant savedAt) throws IOException {
         CiphertextHeader header = CiphertextHeader.of(row.getValue());
         if (header == null) {

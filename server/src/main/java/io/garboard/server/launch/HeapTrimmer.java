@@ -19,8 +19,8 @@ final class HeapTrimmer {
     private static final long SMALL_HEAP_BYTES = 48L << 20;
 
     /**
-     * Free heap beyond this size is trimmed even under load. It exceeds the largest young generation that the launcher
-     * sets, so no load needs it, but G1 would still touch all of it over time.
+     * With concurrent G1 collections, more free heap than this allows a trim even under load. It exceeds the largest
+     * young generation that the launcher sets, so the excess is not needed, yet G1 would make it resident over time.
      */
     private static final long SLACK_BYTES =
             Math.min(192L << 20, Runtime.getRuntime().maxMemory() / 4);

@@ -11,10 +11,11 @@ import java.util.List;
 public interface ServerAssembly {
 
     /**
-     * Opens the backend and the WAL, and starts the member and its API. On failure, closes everything it has started.
+     * Opens the backend and the WAL, and starts the member and its API. On failure, closes them again.
      *
      * @param data locked for this process; its directories exist
-     * @param removal notified if the member is removed from its cluster, even while this method waits for a leader
+     * @param removal notified if the member is removed from its cluster, or is self-managed and needs a restart, even
+     *     while this method waits for a leader
      * @return the server, once it serves clients and knows a leader
      */
     RunningServer start(
@@ -36,7 +37,7 @@ public interface ServerAssembly {
         /** Returns the client URLs, with the ports that were actually bound. */
         List<String> clientUrls();
 
-        /** Called on a signal, before {@link #close}. Can take minutes. */
+        /** Called by the shutdown hook, before {@link #close}. Can take minutes. */
         default void prepareToStop() throws InterruptedException {}
 
         /**

@@ -50,7 +50,7 @@ public final class ServerProcess {
         return new ProcessLife(config.logging(), this::start).rehearse(rehearsal);
     }
 
-    /** Serves until a signal ends the process; returns, with an exit code, only if the start fails. */
+    /** Serves until the process ends. Returns, with an exit code, only if the start fails. */
     public int run() throws InterruptedException {
         return new ProcessLife(config.logging(), this::start).run();
     }

@@ -11,8 +11,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Shuts the server down gracefully. The exit code is 0 after SIGTERM or SIGINT, {@link ExitCode#REMOVED} if the member
- * was removed from its cluster, and {@link ExitCode#RESTART} if it needs a restart.
+ * Shuts the server down gracefully. The exit code is 0 after SIGTERM or SIGINT, {@link ExitCode#REMOVED} after
+ * {@link #removed}, and {@link ExitCode#RESTART} after {@link #restart}.
  *
  * <p>The shutdown hook halts the JVM itself, which would otherwise exit with 143 after a signal. A JVM that is shutting
  * down ignores a second signal, so the drain has a timeout: after {@value #DRAIN_SECONDS_MAX} s the process exits with

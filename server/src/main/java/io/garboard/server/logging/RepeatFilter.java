@@ -13,9 +13,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Passes only the first few similar log lines in each interval, and later logs how many it suppressed, so that a client
- * that provokes errors cannot fill the disk. Lines are similar if they have the same logger and message pattern, and
- * their exceptions, if any, were thrown at the same place. Thread-safe.
+ * Passes only the first few similar log lines in each interval, so that a client that provokes errors cannot fill the
+ * disk. The number suppressed is logged before the next such line that passes. Lines are similar if they have the same
+ * logger and message pattern, and their exceptions, if any, have the same type and origin. Thread-safe.
  *
  * <p>Source: etcd's log sampling, {@code client/pkg/logutil/zap.go}, which {@code --disable-log-sampling} turns off
  * too.
@@ -28,8 +28,8 @@ final class RepeatFilter extends Filter<ILoggingEvent> {
 
     private static final Logger LOG = LoggerFactory.getLogger(RepeatFilter.class);
     /**
-     * The name of the one logger that is never suppressed, so that twenty harmless auth changes cannot hide a grant of
-     * the root role. It rate-limits its messages about failures itself.
+     * The audit logger, which is never suppressed: otherwise a burst of harmless auth changes could hide a grant of the
+     * root role. It rate-limits its messages about failures itself.
      */
     private static final String ACCESS_LOG = "io.garboard.proxy.call.AccessLog";
 

@@ -37,7 +37,7 @@ final class PluginFailures {
                     thrown);
         }
         boolean writes = method.equals("commit") || method.equals("sync") || method.equals("close");
-        // A shortage of direct memory or threads is temporary, and a call that changes no rows is safe to retry.
+        // A shortage of memory or threads is temporary, and a call that changes no rows is safe to retry.
         return !writes && (thrown instanceof OutOfMemoryError || Supervisor.isThreadShortage(thrown))
                 ? new StorageException(Kind.TRANSIENT, text, thrown)
                 : new StorageException(Kind.CORRUPT, text + remedy, new UncheckedBackendFailure(thrown));
@@ -50,7 +50,10 @@ final class PluginFailures {
                         "the backup store failed in " + method + "(): " + thrown + missingClassRemedy(thrown), thrown);
     }
 
-    /** Translates a key service's failure. Omits an unexpected exception's message, which could contain a key. */
+    /**
+     * Translates a key service's failure. An unexpected exception's message could contain a key, so it is omitted,
+     * except for a {@link LinkageError}.
+     */
     static KeyServiceException ofKeyService(String method, Throwable thrown) {
         return thrown instanceof KeyServiceException declared
                 ? declared

@@ -31,15 +31,14 @@ final class PluginFolder {
     private static final List<Class<?>> SPIS =
             List.of(StateMachineStorageProvider.class, KeyEncryptionServiceProvider.class, BackupStoreProvider.class);
 
-    /** A provider and where it came from. */
     record Found<T>(T provider, Path source) {}
 
     /**
      * Loads the providers of one SPI from {@code folder}, sorted by file name. Their class loaders are never closed,
      * since a plug-in may load classes at any time.
      *
-     * @throws ConfigException if the folder cannot be read, a jar provides nothing at all, or a provider cannot be
-     *     loaded
+     * @throws ConfigException if the folder cannot be read, a plug-in has no provider of any SPI, or a provider cannot
+     *     be loaded
      */
     static <T> List<Found<T>> load(Class<T> spi, Path folder, ClassLoader host) throws ConfigException {
         if (!Files.isDirectory(folder)) {
@@ -110,8 +109,8 @@ final class PluginFolder {
     }
 
     /**
-     * Loads one plug-in. The SPI comes from the server's class loader, so that both share its types, and the JDK from
-     * the platform's. All else comes only from the plug-in, so that it can bundle any version of any library.
+     * Loads one plug-in. The SPI and JSpecify come from the server's class loader, so that both share those types, and
+     * the JDK from the platform's. All else comes only from the plug-in, so that it can bundle any library version.
      */
     private static final class PluginClassLoader extends URLClassLoader {
 

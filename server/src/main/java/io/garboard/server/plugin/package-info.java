@@ -1,6 +1,6 @@
 /**
  * Loads backends, key services and backup stores from the class path and the plug-in directory. Each plug-in has its
- * own class loader, which shares only the JDK and the SPI with the server.
+ * own class loader, which shares only the JDK, the SPI and JSpecify's annotations with the server.
  */
 @NullMarked
 package io.garboard.server.plugin;

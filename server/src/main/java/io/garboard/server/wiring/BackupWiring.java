@@ -46,8 +46,8 @@ final class BackupWiring implements AutoCloseable {
     }
 
     /**
-     * Reads the backup configuration and opens its store. Called early, so that a mistake fails the start before
-     * anything else is opened. A null {@code file} disables backups.
+     * Reads the backup configuration and opens its store. Called early, so that a mistake fails the start before the
+     * member's storage is opened. A null {@code file} disables backups.
      */
     static BackupWiring open(@Nullable Path file, @Nullable Path pluginDir) throws StartException {
         if (file == null) {

@@ -64,8 +64,8 @@ public record ConfiguredBackends(BackendCatalog catalog, BackendOptions options,
     }
 
     /**
-     * Returns the options for {@code backend}. An option without a {@code BACKEND:} prefix goes to the backend that
-     * {@code --backend} names (by default {@code backend}). If only other backends declare it, they get it instead.
+     * Returns the options for {@code backend}. An option without a {@code BACKEND:} prefix is for the {@link #chosen}
+     * backend, or for {@code backend} if none is chosen. If only other backends declare it, they get it instead.
      */
     Map<String, String> optionsOf(String backend) {
         Map<String, String> own = options.plain();

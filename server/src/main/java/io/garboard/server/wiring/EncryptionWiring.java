@@ -68,7 +68,7 @@ final class EncryptionWiring implements AutoCloseable {
         }
     }
 
-    /** Reads the encryption config, or returns null without one. Called first, so that a mistake fails fast. */
+    /** Reads the encryption config, or returns null without one. Called early, so that a mistake fails fast. */
     static @Nullable EncryptionConfig read(
             @Nullable Path file, KeyServiceCatalog keyServices, KubernetesPrefixes kubernetes) throws StartException {
         if (file == null) {
@@ -148,7 +148,7 @@ final class EncryptionWiring implements AutoCloseable {
         return new EncryptionWiring(encryption, unwrapper, service);
     }
 
-    /** Returns a decryptor for a backup's rows. Unwraps its keyring anew with the key service, if there is one. */
+    /** Unwraps a backup's keyring, and returns a decryptor for its rows. Without a key service, it changes no row. */
     RowDecryptor backupDecryptor(EncryptionState state) throws IOException {
         if (unwrapper == null) {
             return RowDecryptor.IDENTITY;

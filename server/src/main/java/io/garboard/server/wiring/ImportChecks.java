@@ -124,7 +124,7 @@ public record ImportChecks(ServerConfig config) {
     public String memory(long keys, long availableBytes) throws IOException {
         long suggestedBytes =
                 Math.max(MEMORY_BYTES_MIN, MemoryLimit.suggestedContainerBytes(keys * INDEX_BYTES_PER_KEY, 0));
-        // A suggested size has room for twice the keys, so the size suggested for half of them is the minimum.
+        // The suggested size allows the keys to double, so require only the size suggested for half as many.
         if (availableBytes
                 < Math.max(MEMORY_BYTES_MIN, MemoryLimit.suggestedContainerBytes(keys * INDEX_BYTES_PER_KEY / 2, 0))) {
             throw new IOException((availableBytes >> 20) + " MiB are too little for " + keys

@@ -81,8 +81,8 @@ record MemberStarter(
     }
 
     /**
-     * Completes the start of a member that is not self-managed. If it may have lost its disk and it authenticates its
-     * peers, it waits before it serves clients and probes, so that its former cluster has time to contact it.
+     * Completes the start of a member that is not self-managed. A member that authenticates its peers and may have lost
+     * its disk pauses here, so that its former cluster can contact it before it serves clients and probes.
      */
     private Started completeStart(Started started) throws IOException, InterruptedException {
         RaftMember member = started.member();

@@ -47,7 +47,7 @@ final class Preflight {
         }
     }
 
-    /** Checks all settings but ports and TLS files. {@code garboard preflight} also calls this while etcd runs. */
+    /** Checks the member, encryption and backup settings. {@code garboard preflight} also calls it while etcd runs. */
     static void checkSettings(ServerConfig config) throws StartException, IOException {
         var unused = member(config);
         checkEncryption(config);
@@ -118,7 +118,7 @@ final class Preflight {
         }
     }
 
-    /** Binds all listen URLs at the same time, which also detects two flags that use the same port. */
+    /** Binds all listen URLs. TCP ports are held together, which also detects two flags that use the same port. */
     private static void checkListeners(ProxyConfig api, PeerConfig peers) throws IOException {
         List<ServerSocketChannel> bound = new ArrayList<>();
         try {

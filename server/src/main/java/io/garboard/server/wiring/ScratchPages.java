@@ -44,8 +44,8 @@ final class ScratchPages implements AutoCloseable {
     private @Nullable Thread thread;
 
     /**
-     * Starts dropping the directory's files from the page cache. Does nothing if {@code cachedBytes} fit in memory
-     * beside the heap, since rereading the files from disk would then only slow the WAL.
+     * Starts dropping the directory's files from the page cache, unless the memory outside the heap can hold
+     * {@code cachedBytes}. In that case, rereading the files would only compete with the WAL for the disk.
      */
     ScratchPages(Path directory, long cachedBytes) {
 
@@ -71,7 +71,7 @@ final class ScratchPages implements AutoCloseable {
         }
     }
 
-    /** Drops the directory's open files from the page cache. Dirty and mapped pages stay until a later call. */
+    /** Drops the directory's open files from the page cache. Pages stay for as long as they are dirty or mapped. */
     static void release(Path directory) throws IOException {
         Path real = directory.toRealPath();
         try (DirectoryStream<Path> descriptors = Files.newDirectoryStream(DESCRIPTORS)) {

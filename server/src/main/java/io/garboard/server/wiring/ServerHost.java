@@ -37,7 +37,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Gives {@link Startup} the server's flags, backends and files. Confined to the starting thread. */
+/**
+ * Gives {@link Startup} the server's flags, backends and files. Confined to the starting thread, except for the methods
+ * of {@link StoreBackups.Host}, which a running member calls to stage a restore.
+ */
 final class ServerHost implements Startup.Host, StoreBackups.Host {
 
     private static final Logger LOG = LoggerFactory.getLogger(ServerHost.class);
@@ -102,7 +105,7 @@ final class ServerHost implements Startup.Host, StoreBackups.Host {
 
     /** Checks the ports and TLS files, so that a mistake fails before a bootstrap. Call after {@link #prepare}. */
     void checkNetwork() throws StartException, InterruptedException {
-        // An import or conversion has already checked the ports, and this process may now hold some of them.
+        // Skip the check after an import or conversion, which has made it. This process may now hold some ports.
         if (checked) {
             return;
         }

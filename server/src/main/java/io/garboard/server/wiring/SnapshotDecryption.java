@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 public final class SnapshotDecryption {
 
     /**
-     * The configuration of the key service, needed only if a value is encrypted.
+     * The configuration of the key service, needed only if the snapshot has a keyring to unwrap.
      *
      * @param keepsProxies whether values that a proxy has encrypted stay encrypted
      */
@@ -70,8 +70,7 @@ public final class SnapshotDecryption {
     private byte[] rewrite(byte[] stored) throws IOException {
         KeyValue row = withoutMembersLayer(stored);
         if (proxies != null && row.getKey().equals(ProxyKeys.ENCRYPTION)) {
-            // Clear the proxies' keyring, or they would think the restored values are encrypted, and never encrypt
-            // them.
+            // Clear the proxies' keyring. Otherwise they would assume that the decrypted values need no encryption.
             return row.toBuilder().clearValue().build().toByteArray();
         }
         KeyValue plain = proxies == null ? row : proxies.decrypt(row);

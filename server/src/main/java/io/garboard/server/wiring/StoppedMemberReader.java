@@ -124,8 +124,8 @@ public record StoppedMemberReader(ConfiguredBackends backends) implements Stoppe
     }
 
     /**
-     * Returns the position of the WAL's last entry, or null if the WAL is ignored or corrupt. Starting a member on a
-     * corrupt WAL either repairs it without loss, or fails.
+     * Returns the position of the WAL's last entry, or null if the WAL is ignored or corrupt. For {@code RESTORE}, a
+     * corrupt WAL throws instead. An export may proceed, since its member repairs the WAL without loss, or fails.
      */
     private static @Nullable LogPosition lastEntry(
             DirState original, DirState copy, LogPosition applied, Purpose purpose, Consumer<String> warnings)

@@ -88,7 +88,7 @@ final class WaitingServer implements AutoCloseable {
         }
     }
 
-    /** Serves status requests from the started member from now on, which can query peers and check credentials. */
+    /** From now on, passes status requests to the member's console, which can query peers and check credentials. */
     void useConsole(ConsoleService started) {
         console = started;
     }

@@ -29,7 +29,6 @@ public final class Txns {
         return compare(key, CompareTarget.MOD, result).setModRevision(revision);
     }
 
-    /** Returns a comparison that holds if the key's mod revision equals {@code modRevision}. */
     public static Compare unchanged(ByteString key, long modRevision) {
         return modRevision(key, CompareResult.EQUAL, modRevision).build();
     }

@@ -30,7 +30,6 @@ public record ClusterMember(long id, String name, List<String> peerUrls, List<St
         return new ClusterMember(id, name, peerUrls, clientUrls, false);
     }
 
-    /** Returns a copy with the name and client URLs that the member has published. */
     public ClusterMember withAttributes(String newName, List<String> newClientUrls) {
         return new ClusterMember(id, newName, peerUrls, newClientUrls, learner);
     }

@@ -148,7 +148,6 @@ public enum EtcdError {
         return code;
     }
 
-    /** Returns the gRPC status message that clients get. */
     public String text() {
         return text;
     }

@@ -90,7 +90,7 @@ public final class KeyValueRow {
         }
     }
 
-    /** Parses a row from a service's response, without copying it. A malformed row indicates a bug. */
+    /** Parses a row from a service's response, in place if one array backs it. A malformed row indicates a bug. */
     public KeyValueRow read(ByteString row) {
         BackingArray array = BackingArray.of(row);
         return read(array.bytes, array.offset, array.length);
@@ -308,7 +308,7 @@ public final class KeyValueRow {
             return buffer.clear().limit(sizeBytes);
         }
 
-        /** The row, followed by stale bytes. Valid until the next row is read. */
+        /** Returns the backing array, whose first {@link #sizeBytes} bytes are the row, until the next is read. */
         public byte[] array() {
             return buffer.array();
         }

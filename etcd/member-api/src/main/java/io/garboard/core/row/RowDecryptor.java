@@ -19,7 +19,6 @@ public interface RowDecryptor {
      */
     byte[] plain(byte[] row) throws UnreadableRowException;
 
-    /** Thrown if a row's value cannot be decrypted. */
     public final class UnreadableRowException extends Exception {
 
         private static final long serialVersionUID = 1;

@@ -41,8 +41,8 @@ import org.jspecify.annotations.Nullable;
 public interface AuthService {
 
     /**
-     * Runs {@code next} once this member has applied enough of the log to validate the caller's token. That is at once,
-     * unless another member has only just issued the token.
+     * Runs {@code next} once this member has applied enough of the log to validate the caller's token, or has failed to
+     * catch up. There is no delay unless the token is ahead of this member's applied index.
      */
     void awaitToken(RequestContext context, Runnable next);
 

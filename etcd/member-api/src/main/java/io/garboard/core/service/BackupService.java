@@ -18,7 +18,7 @@ public interface BackupService {
      */
     boolean isChosen(String name);
 
-    /** Whether all members run a release that supports {@link #mark}. */
+    /** Whether the cluster has established that all members run a release that supports {@link #mark}. */
     boolean canMark();
 
     /**

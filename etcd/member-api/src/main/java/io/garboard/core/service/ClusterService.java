@@ -25,7 +25,7 @@ public interface ClusterService {
     void memberUpdate(
             RequestContext context, MemberUpdateRequest request, ResponseCallback<MemberUpdateResponse> callback);
 
-    /** Makes a learner a voter, once it has nearly all of the log. */
+    /** Makes a learner a voter. Fails unless the learner already has nearly all of the log. */
     void memberPromote(
             RequestContext context, MemberPromoteRequest request, ResponseCallback<MemberPromoteResponse> callback);
 }

@@ -3,9 +3,9 @@ package io.garboard.core.service;
 import com.google.protobuf.ByteString;
 
 /**
- * The key that marks a cluster as a live copy of another one during a migration. Leases do not expire in the copy,
- * since the original decides when they end. The value is the original's cluster id; the original has the key too, and
- * is unaffected by it. Deleting the key makes the copy an ordinary cluster, and gives each lease its full TTL.
+ * The key that marks a cluster as a live copy of another one during a migration. Leases do not expire in a Garboard
+ * copy, since the original decides when they end. The value is the original's cluster id; the original has the key too,
+ * and is unaffected by it. Deleting the key makes the copy an ordinary cluster, whose leases expire again.
  */
 public final class CopyMark {
 

@@ -31,7 +31,7 @@ public interface EncryptionService {
     void rewrite(RewriteRows step, ResponseCallback<EncryptionState> callback);
 
     /**
-     * Reads stored rows in revision order, skipping tombstones. A proxy reads only current rows, in key order.
+     * Reads stored rows in revision order, without tombstones. A proxy reads current, rewritable rows in key order.
      *
      * @param from the cursor that the previous call returned; empty for the first row
      * @param rowsMax the maximum number of rows to examine
@@ -48,12 +48,12 @@ public interface EncryptionService {
         return false;
     }
 
-    /** Whether this member is the leader, as far as it knows. */
+    /** Whether this member is the Raft leader, or this proxy leads the proxies, as far as it knows. */
     boolean isLeader();
 
     /**
-     * Whether encryption is first turned on without waiting for all members to be configured for it. If so, puts under
-     * the configured prefixes fail until a keyring exists. If not, members write plaintext until their settings agree.
+     * Whether encryption starts without waiting for all members to be configured for it. If so, puts under the
+     * configured prefixes fail until a keyring exists. If not, members write plaintext until their settings agree.
      */
     default boolean encryptsAtOnce() {
         return true;
@@ -66,8 +66,8 @@ public interface EncryptionService {
     void describe(Supplier<PeerEncryptionResponse> own);
 
     /**
-     * Collects the encryption status of every member, including this one. A member that is unreachable, or too old to
-     * support the request, has a null response. A proxy blocks to read the statuses, and throws if that fails.
+     * Collects the encryption status of every member, including this one. A member that is unreachable, starting or too
+     * old to support the request has a null response. A proxy blocks to read the statuses, and throws if that fails.
      *
      * @param done called once with the statuses, on any thread; must not block
      */
@@ -77,7 +77,7 @@ public interface EncryptionService {
      * One member's result in a poll of the encryption status.
      *
      * @param self whether this is the member that polled
-     * @param response null if the member is unreachable, or too old to support the request
+     * @param response null if the member is unreachable, still starting, or too old to support the request
      */
     record MemberResponse(
             ClusterMember member, boolean self, @Nullable PeerEncryptionResponse response) {

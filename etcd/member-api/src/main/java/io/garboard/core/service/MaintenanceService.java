@@ -37,7 +37,7 @@ public interface MaintenanceService {
     /** Returns the backend's free space to the file system. Unlike etcd, a Garboard member keeps serving meanwhile. */
     void defragment(RequestContext context, DefragmentRequest request, ResponseCallback<DefragmentResponse> callback);
 
-    /** Computes a hash over all backend tables. */
+    /** Computes a hash over the backend's tables, except {@code meta}. */
     void hash(RequestContext context, HashRequest request, ResponseCallback<HashResponse> callback);
 
     /** Computes the hash of the key space, which equals etcd's bit for bit. */

@@ -31,7 +31,7 @@ public interface Member {
 
     /**
      * Returns why clients should use another member for writes and linearizable reads. Empty if there is no such
-     * reason, or no other voter.
+     * reason, or if the cluster has only one voter.
      */
     default String unavailability() {
         return "";
@@ -60,7 +60,7 @@ public interface Member {
     /** Sets the health data to include in this member's {@link MemberReport}. The member does not interpret it. */
     default void publishHealth(ByteString health) {}
 
-    /** The alarms that are raised now, anywhere in the cluster. */
+    /** Returns the cluster's active alarms, as far as this member knows. */
     List<AlarmMember> alarms();
 
     /**
@@ -70,6 +70,6 @@ public interface Member {
      */
     EtcdError timeoutCause(long waitedNanos);
 
-    /** Returns a header with the current revision and term, for responses that do not read the store. */
+    /** Returns a header with the latest known revision and term, for responses that do not read the store. */
     ResponseHeader header();
 }

@@ -13,12 +13,10 @@ public enum MemberMetric {
     PROPOSALS_APPLIED(Type.GAUGE, "etcd_server_proposals_applied_total", "Consensus proposals applied."),
     PROPOSALS_PENDING(Type.GAUGE, "etcd_server_proposals_pending", "Proposals waiting to commit."),
     PROPOSALS_FAILED(Type.COUNTER, "etcd_server_proposals_failed_total", "Failed proposals seen."),
-    /** Heartbeats that were dropped because the connection to a member did not work. */
     HEARTBEAT_SEND_FAILURES(
             Type.COUNTER, "etcd_server_heartbeat_send_failures_total", "Leader heartbeats that could not be sent."),
     LEARNER_PROMOTIONS_SUCCEEDED(
             Type.GAUGE, "etcd_server_learner_promote_successes", "Learners promoted while this member leads."),
-    /** Whether a snapshot from the leader is being received, built or installed. */
     TAKES_SNAPSHOT(
             Type.GAUGE,
             "etcd_server_snapshot_apply_in_progress_total",

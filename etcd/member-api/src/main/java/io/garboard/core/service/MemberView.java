@@ -8,7 +8,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A {@link Member} decorator that replaces the KV and watch services, and delegates the other services.
+ * A {@link Member} decorator that replaces the KV and watch services, and delegates the other services. It does not
+ * forward {@link #reportOfAll} or {@link #publishHealth}.
  *
  * @param leases replaces the member's lease service; null keeps it
  */

@@ -5,7 +5,7 @@ package io.garboard.core.service;
 public interface PendingChanges {
 
     enum State {
-        /** Another member writes the backups. */
+        /** This member does not write the backups. */
         NOT_WRITER,
         /** The changes have yet to be read from the key space. */
         READING,

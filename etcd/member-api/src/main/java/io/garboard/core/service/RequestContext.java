@@ -4,10 +4,10 @@ import java.util.concurrent.atomic.AtomicIntegerFieldUpdater;
 
 /**
  * The metadata of a request: its caller, its timeout and its id for logging. Created once when the request arrives, and
- * passed as the first argument of every service method.
+ * passed as the first argument to the methods of etcd's services.
  *
- * <p>Thread-safe. Invariant: a write is either proposed to the Raft log or {@link #end ended} without being proposed,
- * whichever happens first.
+ * <p>Thread-safe. Invariant: a write is either proposed to the Raft log (in a proxy, sent upstream) or {@link #end
+ * ended} without being proposed, whichever happens first.
  */
 public final class RequestContext {
 
@@ -49,7 +49,7 @@ public final class RequestContext {
         this(id, caller, timeoutNanos, ResponseRoom.UNLIMITED, Credentials.NONE);
     }
 
-    /** Returns a context with the same identity but no deadline, for work that must outlive this request. */
+    /** Returns a context with the same caller and token but no deadline, for work that outlives a client's request. */
     public RequestContext detached() {
         return new RequestContext(id, caller, Long.MAX_VALUE, ResponseRoom.UNLIMITED, credentials);
     }

@@ -20,8 +20,8 @@ public interface ResponseCallback<T> {
     void fail(EtcdError error);
 
     /**
-     * Runs post-processing, such as decryption, which must then complete this callback. By default the task runs on the
-     * calling thread. For a client's request it runs on the connection's event loop, not on the member's loops.
+     * Runs a task that belongs to this request, such as a short read or a decryption. By default it runs on the calling
+     * thread. For a client's request it runs on the connection's event loop, not on the member's loops.
      */
     default void execute(Runnable task) {
         task.run();
@@ -48,8 +48,8 @@ public interface ResponseCallback<T> {
     }
 
     /**
-     * Returns a callback for a preceding request. Its response goes to {@code next}, which must complete this callback.
-     * Its failure fails this callback directly.
+     * Returns a callback for an intermediate step of this request. If the step succeeds, {@code next} gets its result
+     * and must complete this callback. If the step fails, this callback fails with the same error.
      */
     default <S> ResponseCallback<S> then(Consumer<? super S> next) {
         ResponseCallback<T> target = this;

@@ -5,8 +5,8 @@ import io.garboard.etcd.rpc.SnapshotResponse;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Streams a snapshot in etcd's file format to one client. It uses little memory, because the next chunk is read only
- * when the client has taken the earlier ones.
+ * Streams a snapshot in etcd's file format to one client. It uses little memory, because reading pauses while the
+ * client does not take the chunks.
  */
 public interface SnapshotStream {
 
@@ -42,7 +42,7 @@ public interface SnapshotStream {
     @Nullable
     SnapshotResponse poll();
 
-    /** Returns the snapshot's last revision. Valid once the first chunk is ready. */
+    /** Returns the snapshot's last revision, or 0 if a remote member omits it. Valid once a chunk has been polled. */
     long revision();
 
     /** Returns the snapshot's metadata, or null before the first chunk is ready or if the member is remote. */

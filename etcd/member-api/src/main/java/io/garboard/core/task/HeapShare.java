@@ -20,7 +20,7 @@ public final class HeapShare {
         return usableBytes(Runtime.getRuntime().maxMemory());
     }
 
-    /** Returns the heap size that leaves {@code usableBytes} for data and clients. */
+    /** Returns a heap size that leaves at least {@code usableBytes} for data and clients. */
     public static long heapBytes(long usableBytes) {
         return BASE_BYTES + usableBytes;
     }

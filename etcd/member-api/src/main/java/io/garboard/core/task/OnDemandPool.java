@@ -96,7 +96,7 @@ final class OnDemandPool implements Worker {
     private void work() {
         Condition woken = lock.newCondition();
         int finishedTasks = 0;
-        // No variable references the task, so it can be garbage collected while this thread is idle.
+        // Keep the task out of local variables, so that it can be garbage collected while this thread is idle.
         while (run(next(woken, finishedTasks))) {
             finishedTasks = 1;
         }

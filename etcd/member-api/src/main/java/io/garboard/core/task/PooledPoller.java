@@ -9,7 +9,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A {@link Poller} that has a thread only during a step. Its pool must be unbounded, so that a hung step holds up no other. */
+/**
+ * A {@link Poller} that borrows a thread from a pool for each step. The pool must be unbounded, so that a hung step
+ * does not delay other pollers.
+ */
 final class PooledPoller implements Poller {
     private static final Logger LOG = LoggerFactory.getLogger(PooledPoller.class);
 

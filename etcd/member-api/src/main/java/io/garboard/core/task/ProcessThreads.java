@@ -21,7 +21,7 @@ public final class ProcessThreads {
 
     private static final Worker SHARED = pool("shared", Integer.MAX_VALUE);
 
-    /** Runs delayed tasks, such as health probes. In the shared pool, a blocked poller could hold the only thread. */
+    /** Runs delayed tasks, such as health probes. During a thread shortage, pollers could block the shared pool. */
     private static final Worker DELAYED = pool("delayed", Integer.MAX_VALUE);
 
     private ProcessThreads() {}

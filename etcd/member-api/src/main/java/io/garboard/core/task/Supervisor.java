@@ -54,7 +54,10 @@ public final class Supervisor {
         halt = null;
     }
 
-    /** Sets whether an uncaught throwable in this thread, or in one that it starts, halts the process. Returns the old setting. */
+    /**
+     * Sets whether an uncaught throwable in this thread, or in one that it starts, halts the process. This does not
+     * apply to {@link #supervised} tasks, or to thread shortages. Returns the old setting.
+     */
     public static boolean setEssential(boolean essential) {
         boolean before = isEssential();
         ESSENTIAL.set(essential);

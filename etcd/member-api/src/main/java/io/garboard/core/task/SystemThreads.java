@@ -66,7 +66,7 @@ final class SystemThreads implements MemberThreads {
         private final AtomicReference<State> state = new AtomicReference<>(State.WOKEN);
         private volatile boolean closing;
 
-        /** Keeps steps from overlapping. Unavailable during a step, before the first step and after the last. */
+        /** Held by the thread that runs a step. The loop's own thread releases it only between two of its steps. */
         private final Semaphore stepPermit = new Semaphore(0);
 
         /** When the thread's last step ended, and how long it sleeps from then. Guarded by {@link #stepPermit}. */

@@ -1,6 +1,6 @@
 /**
- * Loops, workers and pollers, which run on real threads in production, and step by step in one thread in a simulation.
- * Start at {@link io.garboard.core.task.MemberThreads}.
+ * Loops, workers and pollers. All run on real threads in production; a simulation runs loops and workers step by step
+ * in one thread. Start at {@link io.garboard.core.task.MemberThreads}.
  */
 @NullMarked
 package io.garboard.core.task;

@@ -156,7 +156,7 @@ final class MemoryStorage implements StateMachineStorage {
         }
     }
 
-    /** Rewrites the journal if over half of it is garbage. Commits wait only while the last batches are copied. */
+    /** Rewrites the journal once garbage exceeds live data by 64 KiB. Commits wait only for the final copy and swap. */
     @Override
     public long reclaimSpace(long stepBytesMax) throws StorageException {
         synchronized (maintaining) {

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.Status;
 
-/** Translates RocksDB's errors, and keeps calls away from freed handles, which would crash the process. */
+/** Translates RocksDB's errors, and rejects calls after close, when using a freed handle would crash the process. */
 final class NativeCalls {
 
     interface Call<T extends @Nullable Object> {

@@ -49,7 +49,7 @@ public final class RocksStorageProvider implements StateMachineStorageProvider {
         }
     }
 
-    /** Loads the native library. By default RocksDB extracts it to java.io.tmpdir, where each kill leaks a copy. */
+    /** Loads the native library. Overrides RocksDB's default directory, where each killed process leaves a copy. */
     private static synchronized void loadLibrary(Path directory) throws StorageException {
         if (RocksDB.rocksdbVersion() != null) {
             return;

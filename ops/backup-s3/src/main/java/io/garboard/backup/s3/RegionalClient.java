@@ -11,8 +11,9 @@ import software.amazon.awssdk.services.s3.model.InvalidObjectStateException;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 
 /**
- * An S3 client that falls back from us-east-1 to {@code AWS_REGION}, and keeps the first region that works. The variable comes second
- * because EKS sets it to the cluster's region, which another vendor's endpoint may refuse. Thread-safe.
+ * An S3 client that, for a custom endpoint without a configured region, tries us-east-1 and then {@code AWS_REGION},
+ * and keeps the first that works. The variable comes second because EKS sets it to the cluster's region, which another
+ * vendor's endpoint may refuse. Thread-safe.
  */
 final class RegionalClient implements AutoCloseable {
 

@@ -120,7 +120,7 @@ public final class S3StoreProvider implements BackupStoreProvider {
                                 .build()))
                 // Disabling Expect: 100-continue saves one round trip per file.
                 .serviceConfiguration(s3 -> s3.expectContinueEnabled(false))
-                // Other vendors' servers reject the newer checksums that the SDK sends by default.
+                // Some other vendors' servers reject the newer checksums that the SDK sends by default.
                 .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
                 .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED);
         if (!endpoint.isEmpty()) {
@@ -165,7 +165,7 @@ public final class S3StoreProvider implements BackupStoreProvider {
         return uri;
     }
 
-    /** Returns the credentials provider for these options. Changes to a credentials file need no restart. */
+    /** Returns the credentials provider for these options. Changes to {@code credentialsFile} need no restart. */
     private static AwsCredentialsProvider credentials(Map<String, String> options) throws IOException {
         String profile = options.getOrDefault(PROFILE, "");
         String file = options.getOrDefault(CREDENTIALS_FILE, "");

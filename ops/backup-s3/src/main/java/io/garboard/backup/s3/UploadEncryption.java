@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The server-side encryption that each upload asks for. Null leaves a header out, so that the bucket's default applies. */
+/** The server-side encryption that each upload asks for. A null value selects the bucket's default. */
 record UploadEncryption(
         @Nullable String algorithm, @Nullable String kmsKeyId) {
 

@@ -34,8 +34,8 @@ final class Causes {
     }
 
     private void explainRunningMembers() {
-        // A member that is waiting to start reports why, so drop the other members' reports that it is down. A waiting
-        // member without an id has not opened any data.
+        // A member that is waiting to start reports why, so drop the other members' reports that it is down. This
+        // includes a waiting member that has no id, because it has not opened its data yet.
         Set<String> waiting = new HashSet<>(reporters(ProblemCode.MEMBER_WAITING));
         waiting.addAll(names(
                 member -> member.getRole() == Role.WAITING && member.getId().isEmpty()));

@@ -170,7 +170,7 @@ final class SpaceCount implements ResponseBuffer {
         return rows;
     }
 
-    /** The key of the row that was added last; empty if none was. */
+    /** Returns the key of the last row that this object read itself; empty if there is none. */
     ByteString lastKey() {
         return ByteString.copyFrom(row.key, 0, row.keyLength);
     }

@@ -12,8 +12,8 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Estimates the storage usage per resource within milliseconds, for a store of any size. It extrapolates from a few
- * sampled objects of each resource, and from the key index's count. Calls block.
+ * Estimates the storage usage per resource without scanning the store. It extrapolates from the first few objects of
+ * each resource, and from the key index's count. Calls block.
  */
 final class SpaceEstimate {
 
@@ -22,7 +22,7 @@ final class SpaceEstimate {
 
     private SpaceEstimate() {}
 
-    /** Returns the estimated usage of each resource, largest first, without a breakdown by namespace. */
+    /** Returns the estimated usage of up to {@value #KINDS_MAX} resources, largest first, not split by namespace. */
     static List<Usage> of(KeyReader keys, KubernetesPrefixes kubernetes) throws IOException, InterruptedException {
         List<Usage> kinds = new ArrayList<>();
         ByteString next = firstKey(keys, kubernetes, ByteString.EMPTY);

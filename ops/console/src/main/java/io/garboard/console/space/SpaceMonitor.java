@@ -36,7 +36,7 @@ public final class SpaceMonitor {
     private static final int IMMEDIATE_SCAN_KEYS_MAX = 50_000;
 
     private static final int PAGE_ROWS = 10_000;
-    /** The pause between the pages of a scan, as a multiple of the time that the last page took. */
+    /** The pause between the pages of a background scan, as a multiple of the time that the last page took. */
     private static final int PAGE_PAUSE_FACTOR = 6;
 
     private static final long FRESH_MILLIS = 30_000;

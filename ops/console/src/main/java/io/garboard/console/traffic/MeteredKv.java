@@ -18,7 +18,7 @@ import io.garboard.etcd.wire.RangeResponse;
 import io.garboard.etcd.wire.TxnResponse;
 import java.util.Objects;
 
-/** A KV service that reports its requests to the {@link TrafficMonitor} while that is being polled. Thread-safe. */
+/** Reports KV requests, except compactions, to the {@link TrafficMonitor} while that is polled. Thread-safe. */
 public final class MeteredKv implements KvService {
 
     private final KvService inner;

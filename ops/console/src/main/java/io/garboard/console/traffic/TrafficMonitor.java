@@ -91,7 +91,7 @@ public final class TrafficMonitor {
     private final KubernetesPrefixes kubernetes;
     private final InstantSource clock;
     private final LongSupplier nanoClock;
-    /** The most recent slow requests, newest first. Guarded by itself. */
+    /** The most recent slow requests among the sampled ones, newest first. Guarded by itself. */
     private final Deque<Slow> slow = new ArrayDeque<>();
 
     /** The period that is being counted; null while no client polls the monitor. */

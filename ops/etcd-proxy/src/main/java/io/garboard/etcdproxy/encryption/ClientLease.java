@@ -22,7 +22,7 @@ import io.garboard.etcd.wire.RangeResponse;
 import java.io.UncheckedIOException;
 import java.util.function.BooleanSupplier;
 
-/** The Lease service for clients, who may not revoke a lease that one of the {@link ProxyKeys} is attached to. */
+/** The client-facing Lease service. While encryption is in use, leases of {@link ProxyKeys} cannot be revoked. */
 final class ClientLease implements LeaseService {
 
     private final Member upstream;

@@ -6,7 +6,7 @@ import io.garboard.encryption.member.ForwardingWatchStream;
 import io.garboard.etcd.wire.WatchResponse;
 import org.jspecify.annotations.Nullable;
 
-/** A client-facing watch stream. If an event is still encrypted, it fails rather than deliver or skip the event. */
+/** A client-facing watch stream, which fails rather than deliver or skip an event that is still encrypted. */
 final class ClientWatchStream extends ForwardingWatchStream {
 
     private final Runnable onReady;

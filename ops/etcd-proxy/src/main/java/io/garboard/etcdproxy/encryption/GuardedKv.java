@@ -142,7 +142,8 @@ final class GuardedKv implements KvService {
         if (!shared.isUsable(callback)) {
             return;
         }
-        // If the prefix is not encrypted yet, send only the comparison: encryption may have just started.
+        // Outside a rollout, refuse a put under a prefix that is not encrypted yet. Still send the comparison, so that
+        // the put is retried if encryption has just started.
         boolean isPremature = !rollout.isInProgress() && puts(operation, key -> isPending(now, key));
         TxnRequest guarded = TxnRequest.newBuilder()
                 .addCompare(now.isCurrent())

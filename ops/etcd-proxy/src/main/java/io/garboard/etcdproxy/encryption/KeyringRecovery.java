@@ -22,9 +22,9 @@ import org.slf4j.LoggerFactory;
  * Handles an encryption state that no proxy wrote: its key was deleted or overwritten directly in the upstream etcd, or
  * that etcd was restored. Confined to one thread.
  *
- * <p>A state is used for writes only if it has the data key of every stored ciphertext. If only the state in memory
- * does, it is written back. If neither does, writes are blocked, since a second keyring would leave no single state
- * that decrypts everything.
+ * <p>A state is used for writes only if it has the data key of every current encrypted value. If only the state in
+ * memory does, it is written back. If neither does, puts under the encrypted prefixes are blocked, since a second
+ * keyring would leave no single state that decrypts everything.
  */
 final class KeyringRecovery {
 

@@ -22,8 +22,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decrypts the rows of a snapshot that proxies encrypted. Their keyring is an ordinary key, so any of its revisions in the
- * snapshot will do, even if it was deleted later. Confined to one thread.
+ * Decrypts the rows of a snapshot that proxies encrypted. Their keyring is stored under an ordinary etcd key, so its
+ * older revisions in the snapshot are searched too, even if that key was deleted. Confined to one thread.
  */
 public final class ProxyDecryption {
 

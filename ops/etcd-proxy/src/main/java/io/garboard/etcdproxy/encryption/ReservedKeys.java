@@ -27,8 +27,8 @@ final class ReservedKeys {
     }
 
     /**
-     * Whether the request deletes a reserved key. Unless encryption is {@code inUse}, a client may still delete the
-     * whole key space, as in etcd.
+     * Whether the request deletes a reserved key. Unless encryption is {@code inUse}, only ranges that start under
+     * {@code /garboard} count, so that a client may still delete the whole key space, as in etcd.
      */
     static boolean areDeletedBy(DeleteRangeRequest request, boolean inUse) {
         ByteString key = request.getKey();

@@ -11,7 +11,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tracks prefixes that are configured but not yet encrypted. While another proxy has a different configuration, writes
+ * Tracks prefixes that are configured but not yet encrypted. Once a proxy with another configuration is seen, writes
  * under them are stored in plaintext: rejecting them would turn a rolling restart into an outage. Thread-safe.
  */
 final class Rollout {

@@ -23,12 +23,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Encryption in front of an etcd. The state is a key in that etcd, and transactions take the place of a member's Raft log.
+ * Encryption in front of an etcd. The state is a key in that etcd, and transactions take the place of a member's Raft
+ * log.
  *
- * <p>Two rules keep several proxies consistent. A prefix is announced to all before any value under it is encrypted, so each can read
- * what the others write. And each write under such a prefix compares the state ({@link GuardedKv}), so none uses outdated rules.
+ * <p>Two rules keep several proxies consistent. A prefix is announced to all before any value under it is encrypted, so
+ * each can read what the others write. And each put under such a prefix compares the state ({@link GuardedKv}), so none
+ * uses outdated rules.
  *
- * <p>etcd's history cannot be rewritten, so cleartext is always accepted on reads, and keys are kept until compaction. Thread-safe.
+ * <p>etcd's history cannot be rewritten, so cleartext is always accepted on reads, and keys are kept until compaction.
+ * Thread-safe.
  */
 public final class SharedEncryption implements EncryptionService, AutoCloseable {
 
@@ -63,15 +66,15 @@ public final class SharedEncryption implements EncryptionService, AutoCloseable 
         reencryption = new UpstreamReencryption(shared, rows);
     }
 
-    /** Registers this proxy, and keeps it registered. Call it after {@link #describe}, and before serving clients. */
+    /** Starts maintaining this proxy's {@link Registration}. Call after {@link #describe}, before serving clients. */
     public void join(MemberThreads threads) throws IOException {
         registration.renew(ownStatus());
         poller = threads.poll("garboard-proxies", this::refresh);
     }
 
     /**
-     * Waits until writes under the configured prefixes are accepted. The wait is bounded, so that other keys are served
-     * while the key service is down or the upstream has an alarm.
+     * Waits until writes under the configured prefixes are accepted, or the keyring turns out to be unusable. The wait
+     * is bounded, so that other keys are served while the key service is down or the upstream has an alarm.
      */
     public void awaitWritable() throws InterruptedException {
         rollout.awaitWritable(nanoClock);

@@ -59,7 +59,6 @@ record SharedState(
         return new SharedState(NONE.state, modRevision, NONE.rules, NONE.prefixes, null, true);
     }
 
-    /** Parses the response to {@link #READ}. */
     static SharedState of(RangeResponse response) throws IOException {
         return response.getKvsCount() == 0 ? NONE : of(KeyValue.parseFrom(response.getKvs(0)));
     }

@@ -8,7 +8,7 @@ import io.garboard.core.encryption.rules.StateChanges;
 import java.util.HashSet;
 import java.util.Set;
 
-/** The changes of a proxy's encryption state that differ from {@link StateChanges}, as etcd's history is read-only. */
+/** Adapts the encryption {@link StateChanges} to proxies, which cannot rewrite the upstream's history. */
 final class SharedStateChanges {
 
     private SharedStateChanges() {}

@@ -40,7 +40,7 @@ final class SharedStateKey {
         return error;
     }
 
-    /** Sets why the stored encryption state is unusable, which blocks writes that need it. Empty unblocks them. */
+    /** Blocks the writes that need the encryption state, for the given reason. An empty reason unblocks them. */
     void setError(String text) {
         error = text;
     }

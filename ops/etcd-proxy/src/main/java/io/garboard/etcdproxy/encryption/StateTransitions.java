@@ -79,7 +79,8 @@ final class StateTransitions {
         }
         boolean isWholeChange = allowed.equals(change);
         if (!isWholeChange && next.getReencryption().getComplete()) {
-            // Advance the completion revision, or the announced prefixes would be dropped as obsolete.
+            // Announced prefixes are listed as former ones, which are dropped once the last re-encryption's completion
+            // revision is compacted. Advance that revision to keep them.
             next = next.toBuilder()
                     .setReencryption(next.getReencryption().toBuilder().setCompleteIndex(surveyRevision))
                     .build();

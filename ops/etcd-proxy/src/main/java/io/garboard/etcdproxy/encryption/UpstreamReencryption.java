@@ -60,8 +60,8 @@ record UpstreamReencryption(SharedStateKey shared, UpstreamRows rows) {
     }
 
     /**
-     * Starts a re-encryption if encryption was announced, but turned off before it began. Nothing else would remove the
-     * unused keyring.
+     * Cleans up if encryption was announced, but turned off before it began. It starts a re-encryption, because the
+     * unused keyring is removed only after one has completed.
      */
     void withdrawAnnouncement(PeerEncryptionResponse own) throws IOException {
         SharedState now = shared.current();

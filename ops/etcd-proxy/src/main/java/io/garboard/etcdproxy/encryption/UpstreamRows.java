@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 /** Reads the upstream's rows under the encrypted prefixes, without decrypting them. Thread-safe; reads block. */
 final class UpstreamRows {
 
-    /** The most rows or prefixes per transaction. Each takes one of the 128 operations that etcd allows. */
+    /** The most rows or prefixes per transaction. Each takes one of the 128 operations that etcd allows by default. */
     private static final int ROWS_MAX = 50;
     /** Fills the revision part of a scan cursor with zeros, since the upstream is scanned by key. */
     private static final byte[] CURSOR_START = new byte[Long.BYTES];
@@ -82,7 +82,7 @@ final class UpstreamRows {
         return scannedRevision;
     }
 
-    /** The mod revision of the newest ciphertext, as of {@code revision}, that {@code state} has no key for; 0 if none. */
+    /** Returns the highest mod revision of a value that {@code state} cannot decrypt at {@code revision}, or 0. */
     long newestUnreadable(SharedState state, Collection<Prefix> prefixes, long revision) throws IOException {
         KeyPrefixes matcher =
                 KeyPrefixes.of(prefixes.stream().map(Prefix::pattern).toList());
@@ -102,7 +102,7 @@ final class UpstreamRows {
         return newest;
     }
 
-    /** Replaces each wildcard by what it matches at this revision, up to as many prefixes as fit into a transaction. */
+    /** Expands wildcards into the prefixes that they match at this revision, until {@link #ROWS_MAX} is reached. */
     List<Prefix> withoutWildcards(List<Prefix> prefixes, long revision) throws IOException {
         List<Prefix> literal = new ArrayList<>();
         for (Prefix prefix : prefixes) {

@@ -61,7 +61,7 @@ public final class Takeover {
         return FENCE << 32 | Integer.toUnsignedLong(attempt);
     }
 
-    /** Whether a migration raised the alarm to block writes, rather than a real member. */
+    /** Whether the alarm is a migration's fence, as opposed to the alarm of a real member. */
     public static boolean isFence(AlarmMember alarm) {
         return alarm.getMemberID() >>> 32 == FENCE;
     }

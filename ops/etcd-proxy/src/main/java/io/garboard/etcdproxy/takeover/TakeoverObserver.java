@@ -49,7 +49,7 @@ public final class TakeoverObserver {
     private final Probe successor;
     private final LongSupplier nanoClock;
 
-    /** The upstream's id and migration keys as last read; null until the upstream has responded. */
+    /** The upstream's id and migration keys as last read, ignoring responses from an unused copy; null at first. */
     private @Nullable Marks upstreamMarks;
 
     private boolean wasInUse;
@@ -66,7 +66,7 @@ public final class TakeoverObserver {
         long began = nanoClock.getAsLong();
         List<AlarmMember> alarms = upstream.alarms();
         boolean isUnfenced = alarms != null && !Takeover.isFenced(alarms);
-        // A takeover lasts longer than a read lease, so none can fit between two checks within one lease.
+        // A takeover takes longer than a read lease, so none was missed if the last check's lease is still valid.
         boolean missedNothing = wasInUse
                 && nanoClock.getAsLong() - inUseNanos < TimeUnit.MILLISECONDS.toNanos(Takeover.READ_LEASE_MILLIS);
         Verdict verdict = isUnfenced && missedNothing
@@ -109,7 +109,7 @@ public final class TakeoverObserver {
         }
         Marks own = upstreamMarks;
         if (own == null) {
-            // The successor has taken over from some cluster, but may since have been replaced itself.
+            // The upstream's id is unknown, so any takeover counts, unless the successor is being replaced in turn.
             return !next.isSwitching();
         }
         // If a cluster id was reused, each cluster names the other as its source. The later takeover wins.

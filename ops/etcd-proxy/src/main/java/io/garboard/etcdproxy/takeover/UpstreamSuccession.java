@@ -34,9 +34,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Routes a proxy's requests to the upstream until its successor takes over, which is final.
  *
- * <p>This prevents split brain. Each check that finds the upstream unfenced grants a read lease of {@link
- * Takeover#READ_LEASE_MILLIS}, and a takeover waits for such leases to expire. A request that the lease does not cover is held
- * until a later check shows which cluster was in use. Thread-safe.
+ * <p>This prevents split brain. Each check that finds the upstream in use and unfenced grants a read lease of
+ * {@link Takeover#READ_LEASE_MILLIS}, and a takeover waits for such leases to expire. A request that the lease does not
+ * cover is held until a later check shows which cluster was in use. Thread-safe.
  */
 public final class UpstreamSuccession implements ClusterRoute {
 
@@ -96,7 +96,7 @@ public final class UpstreamSuccession implements ClusterRoute {
         this.lease = new ReadLease(this.upstream, System.nanoTime());
     }
 
-    /** Blocks until the cluster in use is known, and logs the reason for any wait. Then starts polling. */
+    /** If there is a successor, blocks until the cluster in use is known, and then starts polling. */
     public void start(MemberThreads threads) throws InterruptedException {
         UpstreamEndpoints next = successor;
         if (next == null) {
@@ -191,7 +191,7 @@ public final class UpstreamSuccession implements ClusterRoute {
             }
             case PENDING -> {
                 if (began - lease.expiryNanos > 0) {
-                    // The successor had no writes when the check began, so earlier reads were not stale.
+                    // The successor had not taken over when the check began, so earlier reads were not stale.
                     lease = new ReadLease(upstream, began);
                 }
             }

@@ -84,7 +84,7 @@ public record RecoveryCheck(
                 || isAlias.test(self.peerUrls())) {
             return;
         }
-        // A member on a cloned disk has no leader, since its peers refuse it, unless it is the only voter.
+        // This may be a cloned disk if the member has no leader, as peers refuse a clone, or if it has no peers.
         boolean mayBeClone = !self.peerUrls().isEmpty()
                 && (!member.hasLeader() || member.membership().members().size() == 1);
         String urls = String.join(",", advertised);

@@ -42,7 +42,7 @@ final class LaterBackups {
     StoredBackups get(long ownRevision) {
         long now = environment.nanoClock().getAsLong();
         if (ownRevision != revision || now - askedNanos >= RELIST_NANOS) {
-            // Discards the listing of an earlier loss of quorum, which is stale.
+            // Any cached listing dates from an earlier loss of quorum, so it is stale.
             request = new StoreRequest<>(environment.background());
             known = StoredBackups.getDefaultInstance();
             revision = ownRevision;

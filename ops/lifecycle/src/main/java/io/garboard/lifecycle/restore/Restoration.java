@@ -28,7 +28,7 @@ import java.util.function.LongConsumer;
  */
 public record Restoration(DataDir dir, BackendOpener backends, Bootstrap.Result cluster, StartEnvironment environment) {
 
-    /** Restore options: whether to skip the snapshot's hash check, and how much to add to the restored revision. */
+    /** Restore options: whether to skip the hash check and tolerate WAL faults, and what to add to the revision. */
     public record Options(boolean skipHash, long bumpRevisions) {}
 
     /**

@@ -116,7 +116,7 @@ final class StagedBackend {
             throw new IOException(dir.path(Name.RESTORED) + " was deleted");
         }
         try (StateMachineStorage backend = backends.open(dir.path(Name.RESTORED))) {
-            // The old cluster has continued to write backups since this backend was staged.
+            // The old cluster may have written more backups since this backend was staged.
             LineageStore.addReplaced(backend, plan.replacedTimelines());
             LogBootstrap.initializeRestored(backend);
             reset.run();

@@ -51,7 +51,7 @@ public final class StoreBackups implements Backups {
     /** How long a listing of the backup store is cached, since one can take dozens of requests. */
     private static final long LISTING_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-    /** How many change file intervals must pass without a new file before no cluster is assumed to write backups. */
+    /** A store is idle after this many change file intervals without a new file, or after {@link #IDLE_MAX}. */
     private static final int IDLE_INTERVALS = 3;
 
     private static final Duration IDLE_MAX = Duration.ofMinutes(2);

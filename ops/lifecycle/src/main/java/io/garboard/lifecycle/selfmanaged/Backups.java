@@ -26,7 +26,7 @@ public interface Backups {
      *
      * @param detail a description of the lineages, or the error if they are unknown
      * @param restoreIds the ids of the restore settings whose restored clusters have written a backup
-     * @param impossible why the restore setting cannot be carried out; empty if it can, or there is no setting
+     * @param impossible why the restore setting cannot be carried out; empty if no reason is known
      * @param revision the highest revision of any current lineage; 0 if there is none
      */
     record Listing(Lineages lineages, String detail, Set<String> restoreIds, String impossible, long revision) {
@@ -51,8 +51,8 @@ public interface Backups {
     Listing list(ClusterGoal.@Nullable Restore setting);
 
     /**
-     * Returns the newest backed-up revision of the running member's cluster, within seconds. While the store's response
-     * is pending, the result has neither {@code listed} nor {@code error} set.
+     * Returns the newest backed-up revision of the running member's cluster, within seconds. Until the first listing
+     * succeeds, fails or times out, the result has neither {@code listed} nor {@code error} set.
      */
     StoredBackups newestInOwnLineage(long ownRevision);
 
@@ -71,7 +71,7 @@ public interface Backups {
     /**
      * Returns the reason not to serve if a restore has replaced the running member's data, and otherwise null.
      *
-     * @throws IOException within seconds if the store does not respond. A later call gets the late response
+     * @throws IOException within seconds if the restore records cannot be read. A later call gets a late response
      */
     @Nullable
     Waiting superseded() throws IOException;

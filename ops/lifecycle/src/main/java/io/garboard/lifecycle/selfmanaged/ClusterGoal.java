@@ -59,7 +59,7 @@ public record ClusterGoal(
      */
     public record Restore(String id, @Nullable Instant to, long revision, String timeline) {
 
-        /** The {@code revision} if the setting has a time or revision key with an empty value, which is rejected. */
+        /** The value of {@code revision} if the setting leaves its time or revision blank. Such a setting fails. */
         public static final long EMPTY_TARGET = -1;
 
         public Decision decision() {

@@ -98,7 +98,7 @@ public final class KnownMembers {
     }
 
     /**
-     * Returns the goal with the recorded members, if it has no full list and a restore or continue-from is under way.
+     * Fills in the recorded members if the goal has no full list, and a restore or continue-from is under way.
      *
      * @param forming whether the member runs on new data, and is waiting for a majority of the listed members
      */

@@ -68,7 +68,7 @@ final class LeaderReconciler {
         return removedCandidates;
     }
 
-    /** Returns the peer URLs to poll, or null if no poll is due. {@code former} adds those of removed members. */
+    /** Returns the peer URLs to poll, including those of the {@code former} members; null if no poll is due. */
     @Nullable
     List<List<String>> targets(ClusterGoal goal, List<List<String>> former, boolean expectsLeavers) {
         NodeStatus node = member.status();

@@ -302,7 +302,7 @@ record MembershipPolicy(
         return members.stream().filter(member -> !member.learner()).toList();
     }
 
-    /** Returns the learners that this policy may promote, which excludes those added by hand or by another tool. */
+    /** Returns the learners that may be promoted: those at wanted peer URLs, unless the external tool added them. */
     private List<ClusterMember> learners() {
         List<List<String>> wanted = wanted();
         return members.stream()

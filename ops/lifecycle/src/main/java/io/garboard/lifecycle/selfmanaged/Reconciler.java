@@ -104,7 +104,7 @@ public final class Reconciler {
      */
     public static void recordRemoval(DataDir dir) throws IOException {
         if (dir.markers().wal().isClaimed()) {
-            // The recorded list has only this member, so a restore would not wait for the other members.
+            // Forgets the member list. It has only this member, so a restore would not wait for the other members.
             dir.markers().clearMembers();
         } else if (dir.hasWal()) {
             // Writes no marker if kubeadm reset has emptied the directory, since kubeadm join needs it empty.
@@ -168,7 +168,7 @@ public final class Reconciler {
         return log.current();
     }
 
-    /** Sets whether members may leave at shutdown. They have little time, so the leader then polls more often. */
+    /** Sets whether members may leave at shutdown. A shutdown is brief, so the leader then polls more often. */
     public void expectLeavers(boolean expected) {
         expectsLeavers = expected;
     }
@@ -200,7 +200,7 @@ public final class Reconciler {
 
     private void recordMembers(ClusterGoal configured) {
         boolean needed = configured.external() != null || configured.hasPendingRestore(settings.decisions());
-        // Keeps the old list until a restored cluster has a majority, since it waits for the old cluster's members.
+        // A restored cluster waits for a majority of the old cluster's members, so the old list is kept until then.
         if (!needed || (forming && !known.isEmpty())) {
             return;
         }
@@ -213,8 +213,8 @@ public final class Reconciler {
     }
 
     /**
-     * Returns the members, with this member under its configured name. If none has published a name, the others are
-     * named by their ids. Publishing takes a quorum, which a restored or renamed member may never have had.
+     * Returns the members, with this member under its configured name. If none has published a name, the others get
+     * their ids as names. Publishing a name needs a quorum, which may never have formed since a restore or a rename.
      */
     private List<ClusterMember> namedMembers() {
         long self = member.status().memberId();
@@ -328,7 +328,7 @@ public final class Reconciler {
 
     /**
      * Whether the members that {@code continue-from} removed still have a leader. If that leader has dismissed the same
-     * setting, marks this member's data as diverged and restarts it.
+     * setting, marks this member's data as diverged, and restarts this member.
      */
     private boolean isOverruled(Survey peers) throws IOException {
         ManagedStatus rival = rivalDetector.findRival(peers);

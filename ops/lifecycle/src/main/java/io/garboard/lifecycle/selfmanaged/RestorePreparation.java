@@ -24,7 +24,7 @@ public final class RestorePreparation {
     private static final long WAL_BYTES = 128L << 20;
 
     private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(30);
-    /** The pause after a failed attempt, as a multiple of its duration. Retries take at most 20% of the time. */
+    /** The minimum pause after a failed attempt, as a multiple of its duration. It caps retries at 20% of the time. */
     private static final int PAUSE_FACTOR = 4;
 
     private final String name;
@@ -35,7 +35,7 @@ public final class RestorePreparation {
     private ClusterGoal.@Nullable Restore setting;
     private boolean isStagingMember;
     private @Nullable StagedRestore staged;
-    /** The restore that the staging member last reported as built. Cached, since that report ends at its restart. */
+    /** The staged restore as the first member last announced it. Cached, since it stops announcing on a restart. */
     private StagedRestore offered = StagedRestore.getDefaultInstance();
 
     private @Nullable Waiting failure;

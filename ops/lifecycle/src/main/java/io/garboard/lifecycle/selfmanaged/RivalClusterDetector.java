@@ -40,7 +40,7 @@ final class RivalClusterDetector {
     private volatile boolean confirmed;
     private long checkedNanos;
 
-    /** The leader of the members that this cluster removed without a quorum; null if none is known. */
+    /** A member that a forced new cluster has removed, but that is still a leader; null if none is known. */
     private @Nullable ManagedStatus rival;
 
     /** @param isNew whether the member has not served its data yet, so that no restore can have replaced the data */
@@ -54,7 +54,7 @@ final class RivalClusterDetector {
         this.asked = isNew;
     }
 
-    /** Whether the data is new, or a check of the backups has not suggested that it was replaced. Thread-safe. */
+    /** Whether the data is new, or a check was attempted and found no sign that a restore replaced it. Thread-safe. */
     boolean isCurrent() {
         return asked && superseded == null;
     }
@@ -65,8 +65,8 @@ final class RivalClusterDetector {
     }
 
     /**
-     * Asks the backup store whether a restore has replaced the data, until it confirms that none has. An unreachable
-     * store neither prevents serving nor lifts an earlier verdict. Returns whether this was the first check.
+     * Asks the backup store whether a restore has replaced the data, unless that is ruled out or no check is due. An
+     * unreadable store prevents serving only if such a restore is known or suspected. Returns true on the first check.
      *
      * @param restart called if the data turns out to be replaced after the member has begun to serve
      */
@@ -110,7 +110,7 @@ final class RivalClusterDetector {
         return new Waiting(Reason.SUPERSEDED, cause).then(Action.FIX_STORE);
     }
 
-    /** Returns a peer that still leads although this cluster removed it without a quorum, or null if none does. */
+    /** Returns a peer that still leads although a forced new cluster has removed it, or null if none does. */
     @Nullable
     ManagedStatus findRival(Survey peers) {
         rival = peers.where(peer -> leadsWithSameClusterId(peer) && member.isForcedOut(peer.getMemberId())).stream()

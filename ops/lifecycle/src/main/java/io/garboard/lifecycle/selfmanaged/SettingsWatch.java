@@ -24,7 +24,7 @@ public final class SettingsWatch {
 
     private static final Logger LOG = LoggerFactory.getLogger(SettingsWatch.class);
     private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(5);
-    /** How often a restore setting that was already carried out is rechecked. Listing the store is costly. */
+    /** The recheck interval for a restore that the store shows as already carried out. Listing the store is costly. */
     private static final long SPENT_RETRY_NANOS = TimeUnit.HOURS.toNanos(24);
 
     private final DataDir dir;
@@ -195,7 +195,7 @@ public final class SettingsWatch {
             report(obstacle);
             return false;
         }
-        // The member that staged the restore stops first, since until then it can still discard its staged backend.
+        // The member that staged the restore stops first, since it may still discard the staged backend while it runs.
         ManagedStatus firstStatus = peers.of(goal.firstMember());
         return (firstStatus == null || firstStatus.getState() != ManagedStatus.State.RUNNING) && beginSwitch();
     }
@@ -273,8 +273,8 @@ public final class SettingsWatch {
     }
 
     /**
-     * Whether the member that staged the restore and so many others have stopped for it that no quorum is left. This
-     * member's own checks can then no longer prevent an outage.
+     * Whether so many members have stopped for the restore, including the one that staged it, that no quorum is left.
+     * This member's own checks can then no longer prevent an outage.
      */
     private static boolean hasQuorumStopped(ClusterGoal.Restore restore, ClusterGoal goal, Survey peers) {
         List<ManagedMember> stopped = goal.members().stream()

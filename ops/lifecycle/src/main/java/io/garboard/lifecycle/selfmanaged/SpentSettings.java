@@ -17,7 +17,7 @@ final class SpentSettings {
     /** How long the membership must be stable before a setting is reported, since joining members still need it. */
     private static final long STABLE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    /** How long the membership must be stable before a report if it has learners or differs from the configured one. */
+    /** Replaces {@link #STABLE_NANOS} while the membership has learners or differs from the configured one. */
     private static final long INCOMPLETE_NANOS = TimeUnit.MINUTES.toNanos(2);
 
     private List<ClusterMember> members = List.of();

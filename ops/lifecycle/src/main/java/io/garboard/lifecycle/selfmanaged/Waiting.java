@@ -124,7 +124,7 @@ public record Waiting(Reason reason, String cause, List<Advice> advice) {
                 && !backups.getListed()
                 && backups.getError().isEmpty();
         boolean restores = backups.getRevision() > newest.getRevision();
-        // A member without data may not have polled everyone, so a list that it advises could omit a running member.
+        // A member without data may not have polled everyone, so its suggested initial-cluster could omit a live one.
         boolean lacksList = restores && !seesAll && own.getState() != State.RUNNING;
         if (awaitsListing || lacksList || !newest.getRestoreId().isEmpty() || (!seesAll && peers.tlsFailed())) {
             return waiting;

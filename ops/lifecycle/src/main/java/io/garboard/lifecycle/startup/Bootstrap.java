@@ -99,7 +99,7 @@ public final class Bootstrap {
         Result result = flags == null
                 ? new Result(Objects.requireNonNull(plan.identity()), plan.settings())
                 : run(plan.identity(), plan.settings(), flags, dir.markers().wal(), directory);
-        // Backups written by older releases belong to this lineage only if they are newer than this marker file.
+        // The marker dates the lineage: backups by older releases belong to it only if they were written later.
         if (result.settings().forceNew() || !result.settings().remotes().isEmpty()) {
             dir.markers().set(Markers.Flag.NEW_HISTORY, result.settings().forceNew());
         }
@@ -151,8 +151,8 @@ public final class Bootstrap {
             if (member.id() == memberId && !member.clientUrls().isEmpty()) {
                 throw lostData(memberId, "has already been bootstrapped.");
             } else if (member.isStarted() && Set.copyOf(member.peerUrls()).equals(ownUrls)) {
-                // After an import or a replacement, the member's id differs from the one that the flags give. No
-                // exclusion is recorded, since the running cluster may be about to be shut down.
+                // Matches by peer URL, since an imported or replaced member has another id than the flags imply. The
+                // member is not barred for good, since the running cluster may be about to be shut down.
                 throw new IOException("member " + Long.toHexString(member.id())
                         + " has already been bootstrapped at this peer URL." + REJOIN
                         + " To bootstrap a new cluster instead, first stop every member of the old one.");

@@ -289,7 +289,7 @@ record ClusterPolicy(
                         .then(Action.START_RESTORED));
     }
 
-    /** Decides how to prepare a restore. A member that can serve does so meanwhile if peers may need its vote. */
+    /** Prepares a restore. A member that can serve starts first if peers may need its vote, or preparing failed. */
     private Step prepare(boolean mayServe) {
         Waiting obstacle = outside.obstacle();
         if (mayServe
@@ -304,7 +304,7 @@ record ClusterPolicy(
 
     private @Nullable Waiting obstacleToRestore(ClusterGoal.Restore setting) {
         if (Survey.ownUrls(own).isEmpty()) {
-            // An unlisted member's data could revive the old cluster, so it leaves only once that data is obsolete.
+            // This member is not listed. Its data could revive the old cluster, so it stays until the data is obsolete.
             return own.getState() != State.STOPPED
                     ? unwanted()
                     : new Waiting(Reason.RESTORE, "this member leaves once restore " + setting.id() + " is done");
@@ -337,7 +337,7 @@ record ClusterPolicy(
             if (peer.getLeader() && !setting.decision().isRecordedBy(peer)) {
                 return new NoteDecision(setting.decision());
             } else if (peer.getLeader()) {
-                // Rejoins the old cluster if that gives it a majority, since it may have had a leader until now.
+                // Stays in the old cluster if that has a majority with this member: it may never have lost its quorum.
                 long running = cluster.stream()
                         .filter(other -> Survey.lists(other, own.getMemberId()))
                         .count();
@@ -350,14 +350,14 @@ record ClusterPolicy(
         return forceOrWait(setting, cluster);
     }
 
-    /** Forces a new cluster if it is to continue from this member, or waits. Call if no leader can be elected. */
+    /** Forces a new cluster, dismisses the setting, or waits. Call only if no leader can be elected. */
     private Step forceOrWait(ClusterGoal.ContinueFrom setting, List<ManagedStatus> cluster) {
         List<ManagedStatus> rivals =
                 peers().where(peer -> peer.getLeader() && peer.getClusterId() != own.getClusterId());
         Waiting split = rivals.isEmpty() ? null : Waiting.severalClusters("this member and " + names(rivals));
         String source = source(setting);
         if (source.equals(own.getName())) {
-            // A peer that has recorded the setting dismissed it while the cluster had a quorum.
+            // If a peer has recorded the setting, it dismissed it at a time when the cluster had a quorum.
             boolean spent = cluster.stream().anyMatch(peer -> setting.decision().isRecordedBy(peer));
             if (spent) {
                 return new NoteDecision(setting.decision());
@@ -383,8 +383,8 @@ record ClusterPolicy(
     }
 
     /**
-     * Returns the name of the member to continue from. A member is skipped only if it reports that it has no usable
-     * data, so that two members never both choose themselves.
+     * Returns the name of the member to continue from. A disposable setting skips members, but only those that report
+     * that they have no usable data, so that two members never both choose themselves.
      */
     private String source(ClusterGoal.ContinueFrom setting) {
         List<String> membersWithoutData =

@@ -31,8 +31,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Replaces the data directory of a stopped etcd with a Garboard member that has the same cluster and member ids.
- * Changes nothing until the other voters have stopped etcd too.
+ * Replaces the data directory of a stopped etcd with a Garboard member that has the same cluster and member ids. Leaves
+ * etcd's files untouched until the other voters have stopped etcd too.
  */
 public final class EtcdImport implements Waiter<Step>, Closeable {
 
@@ -157,7 +157,7 @@ public final class EtcdImport implements Waiter<Step>, Closeable {
         }
         Step step = new ImportPolicy(own, survey == null ? Survey.NONE : survey).decide();
         if (step instanceof Step.Wait wait) {
-            // Scans early while etcd has a quorum, as a fault found now causes no outage. The import checks anyway.
+            // Checks the data while etcd still has a quorum, so a fault causes no outage. The import checks it again.
             long voters =
                     etcd.members().stream().filter(each -> !each.learner()).count();
             if (!isScanned && survey != null && survey.etcdCount() > voters / 2) {
@@ -188,7 +188,7 @@ public final class EtcdImport implements Waiter<Step>, Closeable {
         LOG.info("importing etcd's data in {}", dir.root());
         revision = staged.fill(
                 backends, environment.random().nextLong(), environment.random(), (backend, work) -> copy(backend));
-        // Lists this member first, so that a joiner with only the first entries never sees itself as the only voter.
+        // Lists this member first. Otherwise a joining member could apply the first entry and become the only voter.
         List<ClusterMember> initialMembers = etcd.members().stream()
                 .sorted(Comparator.comparing(each -> each.id() != identity.memberId()))
                 .toList();

@@ -44,7 +44,7 @@ public final class ManagedStartup implements Waiter<Startup.Plan> {
 
     private static final Logger LOG = LoggerFactory.getLogger(ManagedStartup.class);
 
-    /** How long no peer must have connected before none is assumed to run. Running peers redial every second. */
+    /** After this long without contact from a peer, no peer is assumed to run. Running peers redial every second. */
     public static final long QUIET_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(30);
@@ -123,7 +123,7 @@ public final class ManagedStartup implements Waiter<Startup.Plan> {
         ClusterGoal.External external = configured.external();
         // The recorded members are polled too, because the configured list may omit some that still run.
         boolean asksKnown = external != null || configured.hasPendingRestore(status.getDecisionsList());
-        // Also polls peers that contacted this member: in a rolling restart, its list may name no current member.
+        // Peers that made contact are polled too: in a rolling restart, the configured list may name no current member.
         return Stream.of(
                         configured.except(status.getName()).stream().<List<String>>map(ManagedMember::getPeerUrlsList),
                         asksKnown ? known.others().stream() : Stream.<List<String>>empty(),
@@ -280,7 +280,7 @@ public final class ManagedStartup implements Waiter<Startup.Plan> {
             // Remembers responding peers too, since the leader may remove this member's old id before contacting it.
             survey.responses().keySet().forEach(urls -> callers.called(urls, nanoClock.getAsLong()));
         }
-        // A lagging follower may still contact a removed member, which therefore saves contacts only when rejoining.
+        // A removed member saves contacts only when it asks to rejoin, since a lagging follower may still contact it.
         if (wait.joinable() || !policy.state().obsolete()) {
             callers.record();
         }
@@ -325,7 +325,7 @@ public final class ManagedStartup implements Waiter<Startup.Plan> {
         }
         setAside(policy);
         if (join.memberId() != candidateId) {
-            // A restart would rejoin under the same id, so it must not erase the entries that this run acknowledges.
+            // Keeps the new data from now on. A restart reuses this id, so it must not erase acknowledged entries.
             keepNewData();
         }
         List<ClusterMember> members = inviter.getMembersList().stream()

@@ -37,7 +37,7 @@ public record StagedMember(DataDir dir) implements AutoCloseable {
     public static StagedMember createBesideExisting(DataDir dir) throws IOException {
         StagedMember staged = new StagedMember(dir);
         Path stagingDir = dir.path(Name.UNFINISHED);
-        // The directory itself stays, so that no crash makes an interrupted restore look like an empty volume.
+        // Empties the directory but keeps it, so that an interrupted restore never looks like an empty volume.
         for (String leftover : dir.disk().list(stagingDir)) {
             new Swap(dir).discard(stagingDir.resolve(leftover));
         }

@@ -66,8 +66,8 @@ public record StartPolicy(DirState state, @Nullable Finding finding, StartFlags 
     }
 
     /**
-     * Returns hashes of the WAL path and of any non-default member name. One still matches after the member is moved or
-     * renamed, but neither matches if a copy of its directory runs elsewhere under another name.
+     * Returns hashes of the WAL path and of any non-default member name. With both, one still matches after a move or a
+     * rename, but neither matches if a copy of the directory runs at another path under another name.
      */
     List<String> ownIds() {
         return Stream.of(state.dir().wal().toAbsolutePath().normalize().toString(), flags.name())

@@ -151,7 +151,7 @@ public final class Startup {
         return new Plan(policy.backend(false), baseSettings.withForceNew(forced), identity);
     }
 
-    /** Runs a local step, which involves neither the peers nor the backup store. */
+    /** Runs a step that is not specific to self-managed members, such as an import, a repair or a refusal. */
     void run(Step step, StartPolicy policy) throws IOException {
         if (step instanceof Step.Refuse refuse) {
             throw refuse.excluded()
@@ -194,7 +194,8 @@ public final class Startup {
             if (found == null) {
                 throw e instanceof IOException io ? io : new IOException(e.getMessage(), e);
             }
-            // A corrupt backend that cannot be converted may still be repaired.
+            // If a conversion has found the fault, a repair may still work. After a failed repair, the data is
+            // unusable.
             finding = step instanceof Step.Convert ? found : found.unusable();
         }
     }

@@ -27,7 +27,7 @@ public sealed interface Step {
 
     record Salvage(boolean drop) implements Step {}
 
-    /** A step that starts the member on its existing data. */
+    /** A step that starts the member on its data directory as it is. */
     sealed interface Run extends Step {}
 
     /** Starts the member normally. An empty member that is not self-managed bootstraps or joins, as its flags say. */
@@ -43,7 +43,7 @@ public sealed interface Step {
 
     record Restore(ClusterGoal.@Nullable Restore setting) implements Step {}
 
-    /** Stages the restore on the first listed member. Other members check that they can take the staged data. */
+    /** Stages the restore on the first listed member. The others check that they have the keys and space for it. */
     record PrepareRestore() implements Step {}
 
     /** Joins a cluster as {@code memberId}. {@code inviter} lists that id, so a quorum has added it. */

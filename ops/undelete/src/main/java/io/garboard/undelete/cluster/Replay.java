@@ -50,7 +50,7 @@ final class Replay {
                         return;
                     }
                 }
-                // Only real progress extends the deadline, as a partitioned member repeats one revision forever.
+                // Only progress extends the deadline, since a partitioned member keeps reporting the same revision.
                 if (response.getEventsCount() > 0 || response.getHeader().getRevision() > reached) {
                     reached = Math.max(reached, response.getHeader().getRevision());
                     extendDeadline();

@@ -50,7 +50,7 @@ public final class Cascade {
                 }
             }
         }
-        // Includes undecryptable objects, whose owners are unknown. The plan blocks them and names the missing key.
+        // Also adds deleted objects that cannot be decrypted, as they may be dependents. The plan blocks them.
         for (Surroundings.Owned each : around.owned()) {
             if (!each.version().unreadable().isEmpty() && cluster.get(each.key()) == null) {
                 keys.putIfAbsent(each.key(), new PastState.Key(each.version(), false, false));
@@ -59,7 +59,7 @@ public final class Cascade {
         return past.with(keys, around.deletions());
     }
 
-    /** If a dependent is a namespace or a CRD, adds the objects that were deleted with it. */
+    /** If a dependent is a namespace or a CRD, adds the objects that it had at the past revision. */
     private static void addContents(
             Selection container, PastState past, Spool spool, Map<ByteString, PastState.Key> keys) throws IOException {
         if (container.withContents()) {
@@ -74,7 +74,7 @@ public final class Cascade {
         }
     }
 
-    /** Whether the object was deleted. Stays true once it is restored, so that a rerun finds the same dependents. */
+    /** Whether the object is deleted or terminating. Stays true after a restore, so a rerun finds its dependents. */
     private static boolean wasDeleted(LiveCluster cluster, ByteString key, Spool.Stored version) throws IOException {
         KeyValue live = cluster.get(key);
         return live == null

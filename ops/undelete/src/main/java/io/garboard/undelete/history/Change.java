@@ -25,7 +25,7 @@ public record Change(
         ByteString value) {
 
     public enum Type {
-        /** The oldest known version of a key that was created before the available history begins. */
+        /** The oldest known version of a key whose creation is not in the available history. */
         EXISTING,
         CREATED,
         UPDATED,

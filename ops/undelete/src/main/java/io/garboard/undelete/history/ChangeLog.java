@@ -38,7 +38,7 @@ public final class ChangeLog implements Segment.Listener {
     public interface Printer {
         void change(Change change);
 
-        /** Reports that the revisions between the two given ones are unavailable. {@code after} is 0 at the start. */
+        /** Reports that the revisions between the given two are unavailable. {@code after} is 0 for the first gap. */
         void gap(long after, long next);
     }
 

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param time the last known time at that revision; null if there is none
  * @param warning empty unless the user may have meant another state
- * @param beforeDeletion whether a deletion began in the very next revision
+ * @param beforeDeletion whether this revision was chosen because a deletion began in the next one
  * @param oldestSearched the oldest revision that was searched for deletions
  * @param deletions the deletions around the revision, which may be part of the same accident
  */

@@ -64,7 +64,7 @@ final class Rewind implements Segment.Listener {
     @Override
     public void start(long first) {
         start = first;
-        // Reads the initial state even if the wanted revision is compacted, as a single key may be unchanged since.
+        // For a single key, reads the initial state even if the wanted revision is older: the key may be unchanged.
         if (point instanceof Point.AtRevision && selection.anchor() != null && !selection.withContents()) {
             lastNeeded = Math.max(lastNeeded, first);
         }
@@ -172,7 +172,7 @@ final class Rewind implements Segment.Listener {
         return end;
     }
 
-    /** Whether a namespace or CRD was undecodable, so its deletion was seen only after its contents were gone. */
+    /** Whether the cut may be too late: an undecodable namespace or CRD is seen deleted only after its contents. */
     boolean isCutLate() {
         return cutIsLate;
     }

@@ -23,7 +23,7 @@ public final class Search {
     /** The oldest revision that has been searched. */
     private long reached = Long.MAX_VALUE;
 
-    /** The {@link Rewind#anchors} at the oldest searched revision. If null, the live cluster is asked instead. */
+    /** The selection's {@link Rewind#anchors} as of revision {@link #reached}; null before the first scan. */
     private @Nullable Map<ByteString, Long> anchorsReached;
 
     private Search(Sources sources, Selection selection, Point point, Spool spool) {
@@ -66,7 +66,7 @@ public final class Search {
         if (segments.isEmpty()) {
             return null;
         }
-        // The last segment in the list is the oldest. If any starts before the requested point, it does.
+        // Scans only the oldest segment, which is the last: if it starts after the requested point, they all do.
         Segment segment = segments.get(segments.size() - 1);
         return scan(segment).stateAtPoint(segment);
     }
@@ -100,7 +100,7 @@ public final class Search {
         return newest;
     }
 
-    /** Returns the named key's create revision, which any deletion must precede; {@code MAX_VALUE} if unknown. */
+    /** Returns the anchor key's create revision as of {@link #reached}, or {@code MAX_VALUE} if that is unknown. */
     private long anchorCreated() {
         return anchorsReached == null || selection.anchor() == null
                 ? Long.MAX_VALUE

@@ -57,7 +57,7 @@ public final class Spool implements Closeable {
         }
     }
 
-    /** Creates the storage for one scan. Adding a value may drop those that {@code needed} no longer returns. */
+    /** Creates the storage for one scan. {@code needed} supplies the values to keep when its file is compacted. */
     Part newPart(Supplier<Stream<Stored>> needed) {
         Part part = new Part(needed);
         parts.add(part);

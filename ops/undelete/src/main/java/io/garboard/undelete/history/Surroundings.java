@@ -13,7 +13,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Collects the objects that had owners at a past revision, and the deletions shortly before and after it. */
+/** Collects a past revision's owned or undecryptable objects, and the deletions shortly before and after it. */
 final class Surroundings implements Segment.Listener {
 
     record Owned(ByteString key, String uid, List<String> owners, Spool.Stored version) {}

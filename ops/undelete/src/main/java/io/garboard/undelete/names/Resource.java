@@ -92,7 +92,7 @@ public record Resource(
         return resource.contains(".") && BUILT_IN.stream().noneMatch(known -> known.hasName(resource));
     }
 
-    /** Whether objects of this resource run containers, or may have a controller that creates other objects. */
+    /** Whether this is a built-in workload, or a custom resource, whose controller may create other objects. */
     public static boolean isWorkload(String resource) {
         return WORKLOADS.contains(resource) || isCustom(resource);
     }

@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param range a range that contains all selected keys
  * @param anchor the key whose deletion is undone; null if the deletion of any selected key counts
- * @param withContents whether the anchor is a namespace or CRD whose objects are selected too. Without an anchor, it
- *     selects every resource that can be part of a cascading deletion
+ * @param withContents whether the anchor is a namespace or CRD whose objects are selected too. Without an anchor, true
+ *     selects the whole range except the {@link #BULK} resources
  */
 public record Selection(
         Registry registry, KeyRange range, @Nullable ByteString anchor, boolean withContents) {

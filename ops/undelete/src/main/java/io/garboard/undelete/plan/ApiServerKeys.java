@@ -14,8 +14,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Checks that kube-apiserver can still decrypt a value that it encrypted. A single value under a removed key fails
- * every list of that resource. Its configuration is not accessible, so its keys are inferred from the live values.
+ * Checks that kube-apiserver can still decrypt a value that it encrypted, since one unreadable value fails every list
+ * of that resource. The API server's configuration is not accessible, so its keys are inferred from the live values.
  */
 final class ApiServerKeys {
     /** Matches the prefix of a value that kube-apiserver encrypted: {@code k8s:enc:PROVIDER:VERSION:NAME:}. */

@@ -10,7 +10,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 
-/** A key that may be restored. Its checks fill in the notes, and the keys of its namespace, CRD and owners. */
+/** A key that may be restored. Its checks fill in the notes, and the keys of the objects that it depends on. */
 record Candidate(
         ByteString key,
         KubernetesKey name,

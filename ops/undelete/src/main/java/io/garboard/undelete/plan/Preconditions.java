@@ -132,7 +132,7 @@ final class Preconditions {
                 + (presence.exists() ? " is still being deleted" : " is missing: undelete that first"));
     }
 
-    /** Refuses an object if none of its owners will exist, since the garbage collector would delete it again. */
+    /** Refuses an object whose known owners will all be missing, as the garbage collector would delete it again. */
     private @Nullable Step checkOwners(Candidate candidate) throws IOException {
         Step refused = null;
         for (KubernetesObject reference : candidate.object().objects("metadata", "ownerReferences")) {
@@ -193,7 +193,7 @@ final class Preconditions {
         return null;
     }
 
-    /** Blocks a PersistentVolume without its claim, as its storage would be reclaimed, unless it is set to Retain. */
+    /** Blocks a PersistentVolume whose storage would be reclaimed: its claim is gone, and its policy is not Retain. */
     private @Nullable Step checkVolume(Candidate candidate) throws IOException {
         KubernetesObject claim = candidate.object().object("spec", "claimRef");
         if (!candidate.is("persistentvolumes") || claim.text("uid").isEmpty() || isRetained(candidate.object())) {

@@ -36,8 +36,8 @@ public record Step(
      *
      * @param liveRevision the live key's mod revision when the plan was made; 0 if it was missing
      * @param containers the keys that must exist first: the object's namespace and CRD, or a volume's claim
-     * @param owners the keys of the object's owners that exist or are in the plan
-     * @param rank the rollout revision; among an owner's dependents, the highest is the current rollout
+     * @param owners the keys of the object's owners that exist or that the plan writes
+     * @param rank a ReplicaSet's or ControllerRevision's rollout number; an owner's highest is its current rollout
      * @param decoded whether the value could be decoded, so that its owners are known
      */
     public record Write(

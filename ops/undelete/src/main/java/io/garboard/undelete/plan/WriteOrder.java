@@ -64,8 +64,8 @@ final class WriteOrder {
                         .add(step);
             }
         }
-        // Writes in waves, because the garbage collector caches deleted UIDs. If it saw a grandchild first, it would
-        // look up the parent, consider the parent's owner absent, and delete the parent.
+        // Writes in waves, because the garbage collector remembers deleted UIDs. If it saw a grandchild before the
+        // restored grandparent, it would look up the parent, consider its owner still deleted, and delete the parent.
         for (int wave = 0; !pending.isEmpty(); wave++) {
             Set<ByteString> owned = new HashSet<>();
             int before = pending.size();
@@ -102,7 +102,7 @@ final class WriteOrder {
                 : write.version().revision();
     }
 
-    /** Whether the step can be written in this round. {@code owned} holds the round's objects that have owners. */
+    /** Whether the step can be written in this wave. {@code owned} holds the dependents already in the wave. */
     private boolean isReady(Step step, Set<ByteString> owned) {
         Step.Write write = step.requireWrite();
         return pending.containsKey(step.key())

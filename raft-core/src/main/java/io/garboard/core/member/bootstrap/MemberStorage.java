@@ -56,9 +56,8 @@ public final class MemberStorage {
     }
 
     /**
-     * Records on disk whether another voter exists from which a corrupt backend could be rebuilt. A count of one is
-     * recorded only if the count was higher before, because replaying the log from its start also begins with one
-     * voter.
+     * Records on disk whether another voter exists from which a corrupt backend could be rebuilt. A single voter is
+     * recorded only after the count has dropped, because replaying the log from its start also begins with one voter.
      */
     public void voters(int count) {
         if (installer != null && (count > 1 || count < voters)) {
@@ -71,7 +70,7 @@ public final class MemberStorage {
         voters = count;
     }
 
-    /** Returns whether another voter has the data, from which a corrupt backend can be rebuilt. Thread-safe. */
+    /** Returns whether another voter exists, from which a corrupt backend could be rebuilt. Thread-safe. */
     public boolean isReplaceable() {
         return installer != null && installer.isReplaceable();
     }

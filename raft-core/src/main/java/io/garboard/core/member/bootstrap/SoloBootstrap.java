@@ -44,8 +44,8 @@ public final class SoloBootstrap {
 
     /**
      * Returns whether this member must stop because it bootstrapped alone, but a trusted member of another cluster has
-     * dialed its peer URL. Once this member has data, {@code missed} is also required, so that neither misconfigured
-     * new members nor a leftover node of a former cluster can stop it.
+     * dialed its https peer URL. Once this member has data, {@code missed} is also required, so that neither
+     * misconfigured new members nor a leftover node of a former cluster can stop it.
      *
      * @param authority the host and port that the caller dialed
      * @param missed whether the caller's cluster has a leader, and has seen the dialed member run

@@ -40,7 +40,7 @@ public final class WalBinding {
      * Checks at startup that the backend and the WAL belong together, and writes their id where it is missing.
      *
      * @return the shared id
-     * @throws IOException if the backend belongs to another WAL, or its WAL is missing
+     * @throws IOException if the backend belongs to another WAL, or has applied entries but there is no WAL
      */
     static String check(StateMachineStorage backend, Markers.Wal wal, WalIdentity owner, RandomGenerator random)
             throws IOException, StorageException {

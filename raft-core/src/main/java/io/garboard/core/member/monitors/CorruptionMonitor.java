@@ -90,9 +90,10 @@ public final class CorruptionMonitor {
     }
 
     /**
-     * Compares this member's hash with its peers' at the same revision.
+     * Compares this member's hash with its peers' at the same revision. Skips peers that return no hash or have another
+     * compacted revision.
      *
-     * @param done receives the ids of the peers that differ; unreachable peers are skipped
+     * @param done receives the ids of the peers that differ; none if this member cannot compute its own hash
      */
     public void compareAtStart(Consumer<List<Long>> done) {
         hash(

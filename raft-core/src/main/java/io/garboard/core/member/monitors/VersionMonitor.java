@@ -87,9 +87,9 @@ public final class VersionMonitor {
     }
 
     /**
-     * Returns whether the cluster was restored and is still at the first command format. Its data may have auth
-     * enabled, and that format cannot carry a user, so all writes would fail while the leader waited for an absent
-     * member. If that member runs an earlier release, it refuses to start, as it would if it were added later.
+     * Returns whether the cluster was restored and is still at the first command format. The leader then does not wait
+     * for absent members: the data may have auth enabled, and that format cannot carry a user, so all writes would fail
+     * meanwhile. An absent member whose release lacks the agreed format later refuses to start.
      */
     private boolean isNewlyRestored() {
         return members.origin().restoreDigest() != 0 && members.commandFormat() == CommandFormat.FIRST;

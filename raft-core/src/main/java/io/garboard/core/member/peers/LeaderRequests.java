@@ -87,7 +87,7 @@ public final class LeaderRequests implements AutoCloseable {
         }
     }
 
-    /** A request in flight. Each try ends with exactly one call that completes, fails or retries the request. */
+    /** A request in flight, with all its retries. They may overlap, and the first result or final error counts. */
     public final class Attempt<T> implements PeerCallback, ResponseCallback<T> {
 
         private final RequestContext context;

@@ -51,7 +51,7 @@ public final class LinkMonitor {
     private final ClusterMembership members;
     private final Scheduler scheduler;
 
-    /** For each voter that this leader does not hear, the time since which a possible successor has reached it. */
+    /** For each voter that is silent to this leader, when a possible successor first reported that it reaches it. */
     private final Map<Long, Long> reachedSinceNanos = new HashMap<>();
 
     /** The voters that this leader does not hear, and that at some point no other voter reached either. */
@@ -103,8 +103,8 @@ public final class LinkMonitor {
     }
 
     /**
-     * Returns the responding members that do not reach all the other responders. A member that did not respond is
-     * ignored: it is stalled, or its release lacks this request.
+     * Returns the responders that are unavailable, or do not reach all the other responders. A member that did not
+     * respond is ignored: it is stalled, or its release lacks this request.
      */
     private static List<Long> reachingFewer(Map<Long, PeerResponse> responses) {
         return responses.entrySet().stream()
@@ -126,7 +126,7 @@ public final class LinkMonitor {
             }
             isUp |= reached.contains(silentId);
         }
-        // Restart the wait only if no voter reaches the silent one, not when a slow third member misses a poll.
+        // The silent voter counts as down only if no voter reaches it, not when a slow third member misses a poll.
         if (!isUp) {
             reachedSinceNanos.remove(silentId);
             wereDown.add(silentId);
@@ -179,7 +179,6 @@ public final class LinkMonitor {
                 .toList();
     }
 
-    /** Returns the connection error of each peer that has one, by member id. Thread-safe. */
     public Map<Long, LinkError> errors() {
         Map<Long, LinkError> errors = new HashMap<>();
         members.members()

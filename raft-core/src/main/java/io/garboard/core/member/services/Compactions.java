@@ -72,8 +72,8 @@ public final class Compactions {
         }
         long timeoutMillis = context.timeoutNanos() / 1_000_000;
         long waitMillis = Math.min(WAIT_MILLIS_MAX, Math.max(timeoutMillis / 2, timeoutMillis - RESERVE_MILLIS));
-        // The read index waits for a leader, and so for a backup writer. It also brings this member up to date, so a
-        // revision above the current one is really in the future.
+        // The read index waits until there is a leader, which writes the backups by default. It also brings this member
+        // up to date, so that the requested revision can safely be capped at the current one.
         proposals.node().readIndex(new Node.ReadIndexCallback() {
             @Override
             public void readable() {

@@ -41,7 +41,7 @@ final class Downgrades {
         }
     }
 
-    /** @param allowed receives the target if it is valid */
+    /** Passes the target version to {@code allowed} if a downgrade to it may start. Otherwise fails the callback. */
     private void validate(String version, ResponseCallback<DowngradeResponse> callback, Consumer<String> allowed) {
         MinorVersion target = MinorVersion.parse(version);
         if (target == null) {

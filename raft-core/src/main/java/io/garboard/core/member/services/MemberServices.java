@@ -146,7 +146,7 @@ public final class MemberServices {
         leaderRequests.close();
     }
 
-    /** The second phase of shutdown: stops all threads that read the backend. Call after the apply loop stops. */
+    /** The second phase of shutdown: stops the services' worker threads. Call after the apply loop has stopped. */
     public void close() {
         reads.close();
         passwords.close();

@@ -9,9 +9,9 @@ import io.garboard.core.task.Worker;
 import java.util.concurrent.RejectedExecutionException;
 
 /**
- * Hashes and checks passwords, at about 100 ms each, on one background thread that serves callers round-robin. That
- * bounds the rate of guesses. Failures cause no backoff, since legitimate clients may share an attacker's address.
- * Thread-safe.
+ * Hashes and checks passwords, at about 100 ms each by default, on one background thread that serves callers
+ * round-robin. That bounds the rate of guesses. Failures cause no backoff, since legitimate clients may share an
+ * attacker's address. Thread-safe.
  */
 final class PasswordThread implements AutoCloseable {
 

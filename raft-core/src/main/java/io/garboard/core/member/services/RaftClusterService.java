@@ -300,7 +300,6 @@ public final class RaftClusterService implements ClusterService {
             return succeeded.sum();
         }
 
-        /** Returns the number of failed promotions for each reason that has occurred. */
         public Map<String, Long> failed() {
             Map<String, Long> counts = new TreeMap<>();
             failed.forEach((reason, count) -> counts.put(reason, count.sum()));

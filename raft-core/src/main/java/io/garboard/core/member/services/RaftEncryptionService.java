@@ -66,7 +66,7 @@ public final class RaftEncryptionService implements EncryptionService {
         state.store().plainRows(this::clearOnly);
     }
 
-    /** The placeholder decryptor. Fails if rows may be encrypted, so hashing them fails until the real one is set. */
+    /** Stands in until the row decryptor is set. Returns the row unchanged, but throws if rows may be encrypted. */
     private byte[] clearOnly(byte[] row) throws UnreadableRowException {
         EncryptionState now = state();
         if (now.getSecretPrefixesCount() + now.getFormerPrefixesCount() > 0) {
@@ -174,8 +174,8 @@ public final class RaftEncryptionService implements EncryptionService {
     }
 
     /**
-     * Returns the log index up to which entries are gone from the WAL, capped at the index of the oldest snapshot that
-     * is being sent or may be resent.
+     * Returns the index up to which this member can no longer send entries, or a state that predates them, to a peer.
+     * That is the last index truncated from the WAL or, if lower, that of the oldest snapshot that may still be sent.
      */
     private long forgottenIndex() {
         return Math.min(

@@ -107,7 +107,7 @@ final class RaftKvService implements KvService {
                 callback);
     }
 
-    /** Retries a read into the buffer if its rows are too large for the heap budget. */
+    /** Repeats a read whose response was too large for the heap, this time writing its rows to the buffer. */
     private final class RetryWithBuffer implements ResponseCallback<RangeResponse> {
 
         private final RequestContext context;

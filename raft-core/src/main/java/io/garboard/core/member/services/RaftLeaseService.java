@@ -128,7 +128,7 @@ public final class RaftLeaseService implements LeaseService {
     /**
      * Renews a lease in the local lessor. The result is its TTL in seconds, or 0 if it does not exist.
      *
-     * @param notPrimary run instead of the callback if this member is not the leader
+     * @param notPrimary run instead of the callback if this member is not the leader, or has not caught up as leader
      */
     public void renew(long leaseId, ResponseCallback<Long> callback, Runnable notPrimary) {
         lessor.renew(leaseId, renewal -> {
@@ -217,7 +217,7 @@ public final class RaftLeaseService implements LeaseService {
         }
     }
 
-    /** Reads the local lessor. As in etcd, a leader change fails the request and the client retries. */
+    /** Reads the local lessor after a read index. As in etcd, fails with LEADER_CHANGED if it is not the primary. */
     public void timeToLive(
             RequestContext context,
             PeerLeaseTimeToLiveRequest peerRequest,

@@ -121,7 +121,7 @@ final class ReadThreads implements AutoCloseable {
         try {
             worker.execute(this::runNext);
         } catch (RejectedExecutionException e) {
-            // The worker is closed or full, so one queued read would never run.
+            // The worker is closed or full, so it will run one read fewer than are queued. Fail the next one.
             Waiting next = queue.poll();
             if (next != null) {
                 next.callback.fail(worker.isClosed() ? EtcdError.STOPPED : EtcdError.TOO_MANY_REQUESTS);
@@ -136,7 +136,6 @@ final class ReadThreads implements AutoCloseable {
         }
     }
 
-    /** Reads and responds on the calling thread. */
     <T> void readAndRespond(Read<T> read, ResponseCallback<T> callback) {
         ResponseBudget budget = ResponseBudget.ofReader(budgets);
         try {

@@ -75,7 +75,7 @@ final class ReconfigurationChecks {
         return healthy(voters) - 1 < 1 + (voters.size() - 1) / 2 ? EtcdError.UNHEALTHY : null;
     }
 
-    /** Counts the voters that have been connected for long enough, including this member. */
+    /** Counts the voters that have been connected for long enough, including this member if it is a voter. */
     private int healthy(List<ClusterMember> voters) {
         long now = nanoClock.getAsLong();
         int healthy = 0;

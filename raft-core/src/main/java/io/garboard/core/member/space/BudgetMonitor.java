@@ -42,8 +42,8 @@ final class BudgetMonitor {
         String remedy();
 
         /**
-         * Returns the memory held for clients. It is added to the used bytes when checking the ceilings, the levels
-         * above the limit at which even the writes of Kubernetes stop.
+         * Returns the heap that clients use beyond their reserved share. It does not count against the limit, but does
+         * count against the ceilings: the higher thresholds at which even Kubernetes' writes are refused.
          */
         default long borrowedBytes() {
             return 0;
@@ -115,7 +115,7 @@ final class BudgetMonitor {
         return now.isDue(usedBytes, meter.isExceeded(usedBytes, limits)) ? 0 : now.nextBytes() - usedBytes;
     }
 
-    /** Returns the budget's state after a write of {@code costBytes}, or null if the budget is not exceeded now. */
+    /** If the quota or limit is already exceeded, returns its state with the write's cost added. Otherwise null. */
     @Nullable
     Budget exceeded(long usedBytes, long costBytes) {
         Review now = last;

@@ -103,7 +103,7 @@ public final class Budgets {
 
     public List<WriteRefusal> refusals() {
         QuotaAlarm alarm = state.quotas().alarm();
-        // The alarm may carry restrictions that a member of an earlier release proposed.
+        // An earlier release lists the refused resources in the alarm's restrictions, so report those too.
         Stream<WriteRefusal> restricted = (alarm == null ? List.<Restriction>of() : alarm.getRestrictionsList())
                 .stream().map(each -> new WriteRefusal(Cause.QUOTA, "", each.getResource(), "", "", each.getUpdates()));
         return Stream.concat(restricted, all().flatMap(budget -> budget.refusals().stream()))

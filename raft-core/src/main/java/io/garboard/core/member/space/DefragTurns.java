@@ -13,8 +13,9 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Lets members defragment one at a time. A member announces its intent before it polls the others, so of two that poll
- * at once, at least one sees the other and backs off. Unreachable members are ignored. Thread-safe.
+ * Lets members run automatic defragmentations and purges one at a time. A member announces its intent before it polls
+ * the others, so of two that poll at once, at least one sees the other and backs off. Unreachable members are ignored.
+ * Thread-safe.
  */
 public final class DefragTurns {
 

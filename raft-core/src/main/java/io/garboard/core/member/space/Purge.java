@@ -25,7 +25,10 @@ public final class Purge {
 
     private static final long RETRY_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    /** An encryption state version to purge up to, and a log index at or after the entry that created it. */
+    /**
+     * The goal of a purge: to erase the data that encryption changes up to {@code version} have replaced. The WAL may
+     * hold such data in its entries up to {@code index}.
+     */
     private record Target(long version, long index) {}
 
     private final MemberState state;
@@ -123,8 +126,8 @@ public final class Purge {
     }
 
     /**
-     * Returns whether the backend has committed the compaction to {@link #compactRevision}. Rows that the leader had
-     * compacted were not re-encrypted, so they must be deleted here before the rewrite.
+     * Returns whether the backend has committed the compaction to {@link #compactRevision}. The re-encryption skipped
+     * rows that the leader had already compacted, so this member must delete them before it rewrites its backend.
      */
     private boolean isCompacted() {
         if (compactedAtIndex < 0 && state.store().finishedCompactRevision() >= compactRevision) {

@@ -92,7 +92,7 @@ public final class QuotaMonitor implements BudgetMonitor.Meter {
             done.succeed(ResponseHeader.getDefaultInstance());
             return;
         }
-        // A follower's measurement may be older than the alarm, so only the leader unblocks resources.
+        // A follower's measurement may be older than the alarm, so only the leader removes offenders from the alarm.
         Set<Offender> merged =
                 new LinkedHashSet<>(proposals.node().leadership().isLeader() ? List.of() : raised.getOffendersList());
         merged.addAll(offenders);
@@ -106,7 +106,8 @@ public final class QuotaMonitor implements BudgetMonitor.Meter {
 
     /**
      * Sets the alarm's Kubernetes prefixes, under which writes may exceed the quota, if the store has keys under them.
-     * An alarm that already has prefixes still gets them, since Kubernetes must yet compact its deleted keys.
+     * Once set, prefixes remain even if those keys are deleted, since Kubernetes still has to write in order to
+     * compact.
      */
     private QuotaAlarm withKubernetes(QuotaAlarm.Builder alarm) {
         List<ByteString> prefixes = config.kubernetes().literalParts();
@@ -128,7 +129,7 @@ public final class QuotaMonitor implements BudgetMonitor.Meter {
             return;
         }
         if (hasReserve && state.members().commandFormat() == CommandFormat.FIRST) {
-            // Raise no alarm yet: a full store that was just restored would get one that never clears itself.
+            // Until a command format is agreed, as just after a restore, an alarm could not clear itself. Raise none.
             LOG.warn(
                     "quota exceeded, refusing all puts until every member has reported its release: start all members");
             callback.fail(EtcdError.NO_SPACE);

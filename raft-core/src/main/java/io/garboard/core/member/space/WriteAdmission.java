@@ -35,8 +35,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Proposes the client writes that fit within the quotas and the memory limit, and refuses the others. A write that has
- * to wait for a decision is parked, and blocks no thread. Thread-safe.
+ * Checks client writes against the quotas and the memory limit, and proposes or refuses them. A write that has to wait
+ * for a decision is parked, and blocks no thread. Thread-safe.
  */
 public final class WriteAdmission {
 
@@ -63,8 +63,8 @@ public final class WriteAdmission {
     private final HeapBudget heap;
 
     /**
-     * Up to this many in-flight bytes per control plane, vital writes such as Lease renewals are proposed at once, even
-     * while other writes wait to see whether they fit.
+     * A control plane's vital writes, such as Kubernetes Lease renewals, are not {@link #parked} while they have at
+     * most this many bytes in flight. They may therefore overshoot a usage threshold by this much.
      */
     private final long overshootBytes;
 

@@ -7,7 +7,7 @@ import java.util.List;
 /**
  * Settings for bootstrap, membership changes and corruption checks.
  *
- * @param initialMembers a new cluster's members, including this one; ignored once there is a WAL; empty when joining
+ * @param initialMembers a new cluster's members, including this one; written only to a new WAL; empty when joining
  * @param remotes the members fetched from a peer when joining; used until the log supplies their addresses
  * @param forceNew whether this start removes all other members ({@code --force-new-cluster})
  * @param strictReconfigCheck rejects membership changes that would lose quorum ({@code --strict-reconfig-check})

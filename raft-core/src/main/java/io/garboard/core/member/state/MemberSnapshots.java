@@ -72,7 +72,6 @@ public final class MemberSnapshots implements IncomingSnapshots.Environment, Aut
         return outgoing == null ? SnapshotSender.NONE : outgoing;
     }
 
-    /** Returns the snapshot receiver, or null if this member cannot receive snapshots. */
     public @Nullable IncomingSnapshots incoming() {
         return incoming;
     }

@@ -164,8 +164,7 @@ public record MemberState(
     private static void checkComplete(
             StateMachineStorage backend, AppliedPosition applied, MvccStore store, ClusterMembership members)
             throws StorageException {
-        // The table digests cannot reveal a lost applied index or term: they are in the same table, and may be lost
-        // too.
+        // Check the applied position directly: the table digests are also in table meta, and may be lost with it.
         boolean isEmpty = store.currentRevision() == 1 && members.members().isEmpty();
         if (applied.index() == 0 ? !isEmpty : applied.term() == 0) {
             throw StorageException.damage("table meta lacks the applied index or its term");
@@ -198,7 +197,7 @@ public record MemberState(
     /**
      * Creates the state machine that applies the log. Call it only once.
      *
-     * @param membershipChanged called on the apply loop, must not block
+     * @param membershipChanged called on the apply loop, so it must not block for long
      */
     public ReplicatedState machine(
             MemberConfig config,

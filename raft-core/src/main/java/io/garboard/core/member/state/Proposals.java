@@ -45,8 +45,8 @@ public final class Proposals {
     }
 
     /**
-     * Proposes a command on behalf of the request's user. Fails with {@link EtcdError#NOT_CAPABLE} if some member's
-     * release does not support it.
+     * Proposes a command on behalf of the request's user. Fails with {@link EtcdError#NOT_CAPABLE} if the cluster's
+     * agreed {@link CommandFormat} does not include it.
      */
     public <T extends MessageLite> void propose(RequestContext context, Command command, ResponseCallback<T> callback) {
         propose(context, command, false, callback);
@@ -94,7 +94,6 @@ public final class Proposals {
         }
     }
 
-    /** Proposes an internal command. */
     public <T extends MessageLite> void propose(Command command, ResponseCallback<T> callback) {
         propose(RequestContext.INTERNAL, command, callback);
     }
@@ -128,7 +127,7 @@ public final class Proposals {
         });
     }
 
-    /** Counts read index requests that took longer than etcd's retry interval, 500 ms. */
+    /** Returns how many successful read index requests took longer than etcd's retry interval, 500 ms. */
     public long slowReadIndexes() {
         return slowReadIndexes.sum();
     }

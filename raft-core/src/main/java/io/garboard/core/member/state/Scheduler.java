@@ -26,7 +26,6 @@ public final class Scheduler implements AutoCloseable {
         worker.executeAfter(TimeUnit.MILLISECONDS.toNanos(delayMillis), task);
     }
 
-    /** Repeats a task with a fixed delay between runs. */
     public void every(long periodMillis, Runnable task) {
         worker.executeAfter(TimeUnit.MILLISECONDS.toNanos(periodMillis), () -> {
             task.run();

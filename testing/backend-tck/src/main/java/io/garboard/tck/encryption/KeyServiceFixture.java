@@ -39,8 +39,8 @@ public interface KeyServiceFixture {
     }
 
     /**
-     * Returns how many calls the kit makes, 10 ms apart, while it waits for recovery after {@link #bringBack}. A client
-     * that backs off before reconnecting needs more than one.
+     * Returns the maximum number of calls that the kit makes, 10 ms apart, while it waits for recovery after
+     * {@link #bringBack}. A client that backs off before reconnecting needs more than one.
      */
     default int recoveryCallsMax() {
         return 3000;

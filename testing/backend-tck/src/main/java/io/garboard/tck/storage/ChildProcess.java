@@ -74,7 +74,7 @@ final class ChildProcess implements AutoCloseable {
         return temporary.resolve("scratch");
     }
 
-    /** Returns this JVM's flags, except for agents (debugger, coverage), which open a port or write a file. */
+    /** Returns this JVM's flags, except for Surefire's properties and for agents, which open a port or write a file. */
     private static List<String> flags() {
         return ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
                 .filter(flag -> !flag.startsWith("-agent") && !flag.startsWith("-javaagent"))

@@ -10,7 +10,7 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Rules 6xx: the data after a close or a kill. {@code -Dtck.kill.rounds=N} sets the number of kills. */
+/** Rules 6xx: durability across a close or a process kill. {@code -Dtck.kill.rounds=N} sets the number of kills. */
 abstract class CrashRules extends Rules {
 
     private static final int ROUNDS = Integer.getInteger("tck.kill.rounds", 8);

@@ -15,8 +15,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Rules 90x: corrupt files. The backend's test class picks the files, which are corrupted after a clean close. A child
- * process reads them, so that a JVM crash or a hang only fails the rule.
+ * Rules 90x: corrupt files. The backend's test class picks the files, which are corrupted after a clean close. Most
+ * rules read them in a child process, so that a JVM crash or a hang only fails the rule.
  */
 abstract class DamageRules extends Rules {
 

@@ -131,7 +131,7 @@ abstract class FullRules extends Rules {
         return open(directory("storage"), fullness.capacityBytes(), fullness.options());
     }
 
-    /** Commits batches and then ever smaller rows until none fits. Returns the number of accepted batches. */
+    /** Fills the storage with large batches, and then with ever smaller rows. Returns how many large batches fit. */
     private static int fill(StateMachineStorage storage, Model model) throws StorageException {
         int batches = fillWithBatches(storage, model);
         for (int valueBytes = VALUE_BYTES; valueBytes > 10; valueBytes /= 4) {

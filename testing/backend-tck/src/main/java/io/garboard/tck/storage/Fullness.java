@@ -34,7 +34,7 @@ public final class Fullness {
         return new Fullness(DEFAULT_CAPACITY_BYTES, Map.copyOf(options), null);
     }
 
-    /** Declares that only the disk limits the backend. The kit then writes four times the configured capacity. */
+    /** Declares that only the disk limits the backend. The kit then sets a capacity of 8 MiB, and writes 32 MiB. */
     public static Fullness never(String why) {
         return new Fullness(8L << 20, Map.of(), why);
     }

@@ -119,7 +119,7 @@ abstract class ModelRules extends Rules {
                         default -> 1 + random.nextInt(40);
                     };
             byte[] key = new byte[length];
-            // Few differing bytes, most of them at the end, so that keys share prefixes and are prefixes of each other.
+            // Change only some of the last six bytes, so that keys share prefixes and are prefixes of each other.
             for (int i = random.nextInt(4); i >= 0 && length > 0; i--) {
                 key[length - 1 - random.nextInt(Math.min(length, 6))] = (byte) (random.nextInt(5) * 63);
             }

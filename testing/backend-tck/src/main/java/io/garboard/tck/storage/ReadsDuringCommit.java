@@ -19,8 +19,8 @@ import java.util.concurrent.CountDownLatch;
 final class ReadsDuringCommit {
 
     /**
-     * The number of slices of a commit's CPU time, out of ten, that must contain a whole read. The first and the last
-     * are exempt, because a backend may briefly hold a lock there.
+     * How many tenths of a commit's CPU time must each see a read start and finish. The first and the last tenth are
+     * exempt, because a backend may briefly hold a lock there.
      */
     static final int TENTHS = 8;
 

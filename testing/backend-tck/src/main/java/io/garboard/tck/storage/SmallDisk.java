@@ -8,8 +8,8 @@ import java.util.List;
 import org.junit.jupiter.api.Assumptions;
 
 /**
- * A file system of 48 MiB, a third of which is filled by a ballast file that a test can delete to free space. As root
- * it mounts a tmpfs. Otherwise, {@code -Dtck.small.disk=DIR} names an empty directory on such a file system.
+ * A file system of 48 MiB, a third of which is filled by a ballast file that a test can delete to free space. It is a
+ * new tmpfs, which requires root, unless {@code -Dtck.small.disk=DIR} names a directory on such a file system.
  */
 final class SmallDisk implements AutoCloseable {
 

@@ -37,7 +37,7 @@ public abstract class StateMachineStorageTck {
 
     /**
      * Returns whether every bit flip in the backend's main file is either detected or has no effect on reads. If not,
-     * the kit corrupts only values, and checks that the worst result is a changed value.
+     * the kit flips bits only inside values, and checks that the worst result is a changed value.
      */
     protected abstract boolean detectsBitFlips();
 

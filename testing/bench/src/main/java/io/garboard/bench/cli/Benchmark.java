@@ -18,7 +18,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Runs the selected workloads against the selected servers. */
 final class Benchmark {
 
     private final BenchOptions options;
@@ -52,8 +51,8 @@ final class Benchmark {
     }
 
     /**
-     * Starts one member of each server that is not already running, so that any build happens before measuring and a
-     * broken server fails early. Returns the servers' versions by name.
+     * Starts and stops one member of each server that is not already running, so that any build happens before
+     * measuring and a broken server fails early. Returns the servers' versions by name.
      */
     Map<String, String> rehearse() throws IOException, InterruptedException {
         Map<String, String> versions = new LinkedHashMap<>();

@@ -7,8 +7,8 @@ import java.util.List;
  * The runs of one workload, or of one part of it, on one or two servers.
  *
  * @param name the workload's name, or {@code workload/part}
- * @param valueSizeBytes the size of each value that is written
- * @param members the number of members in each server's cluster
+ * @param valueSizeBytes the {@code --value-size} of the runs; some workloads use their own sizes
+ * @param members the number of members in each cluster that the benchmark starts
  * @param servers the servers' names, with the server under test first
  * @param runs the runs of each server, in order
  */
@@ -20,7 +20,6 @@ public record Comparison(
         runs = runs.stream().map(List::copyOf).toList();
     }
 
-    /** Returns whether there is a second server to compare with. */
     public boolean hasOther() {
         return servers.size() > 1;
     }
@@ -30,7 +29,6 @@ public record Comparison(
         return Samples.of(runs.get(server).stream().mapToDouble(figure::of).toArray());
     }
 
-    /** Returns the median of {@code figure} over the runs of the given server. */
     public double median(int server, Figure figure) {
         return samples(server, figure).median();
     }

@@ -46,7 +46,6 @@ public enum Figure {
         };
     }
 
-    /** Returns the column heading for tables. */
     public String title() {
         return title;
     }
@@ -66,7 +65,7 @@ public enum Figure {
         };
     }
 
-    /** Formats a table cell. NaN becomes a dash, and an integer column gets one decimal for values below 100. */
+    /** Formats a table cell. NaN becomes a dash. An integer column shows one decimal for nonzero values below 100. */
     public String format(double number) {
         if (Double.isNaN(number)) {
             return "-";

@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A key file and a configuration that make Garboard encrypt everything that the workloads write. */
+/** A key file and a configuration that make Garboard encrypt the values under {@code /registry/}. */
 final class EncryptionMaterial {
 
     private EncryptionMaterial() {}

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 public record ExternalServers(
         List<InetSocketAddress> addresses, @Nullable SSLContext tls) implements Servers {
 
-    /** Parses the members' client URLs. If the first uses {@code https}, all do, and any certificate is trusted. */
+    /** Parses the client URLs. If the first is {@code https}, TLS is used for all, and any certificate is trusted. */
     public static ExternalServers at(List<String> urls) {
         List<InetSocketAddress> addresses =
                 urls.stream().map(ExternalServers::address).toList();

@@ -14,7 +14,7 @@ import java.util.Map;
  * @param urls the client URLs of a running cluster; otherwise empty
  * @param flags extra flags for the command
  * @param environment extra environment variables for the command
- * @param encrypted whether the server is Garboard, and must encrypt all values that the workloads write
+ * @param encrypted whether the server is Garboard, and must encrypt the values under {@code /registry/}
  */
 public record ServerKind(
         String name,

@@ -71,12 +71,12 @@ public final class GrpcClient implements AutoCloseable {
         return Objects.requireNonNull(headerBlocks.get(method));
     }
 
-    /** Opens a unary call. */
+    /** Opens a call that sends only this message. */
     public void call(int connection, RpcMethod method, int tag, byte[] message) {
         connections.get(connection).open(block(method), tag, message, true);
     }
 
-    /** Opens a streaming call, and returns its HTTP/2 stream id. */
+    /** Opens a call on which {@link #send} can send more messages, and returns its HTTP/2 stream id. */
     public int stream(int connection, RpcMethod method, int tag, byte[] message) {
         return connections.get(connection).open(block(method), tag, message, false);
     }

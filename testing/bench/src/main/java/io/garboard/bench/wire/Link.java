@@ -14,7 +14,7 @@ interface Link extends Closeable {
     /** Reads the available bytes into {@code into}. Returns their number, or -1 at the end of the stream. */
     int read(ByteBuffer into) throws IOException;
 
-    /** Writes as many bytes as the socket accepts, and leaves the rest in {@code from}. */
+    /** Writes without blocking. The rest stays in {@code from}, or in this link; see {@link #hasUnsent}. */
     void write(ByteBuffer from) throws IOException;
 
     /** Returns whether this link has buffered bytes that the socket has not accepted yet. */

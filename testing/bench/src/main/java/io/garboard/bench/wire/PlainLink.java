@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
 
-/** A connection without TLS. */
 record PlainLink(SocketChannel channel) implements Link {
 
     @Override

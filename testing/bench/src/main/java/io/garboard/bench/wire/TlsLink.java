@@ -112,7 +112,7 @@ final class TlsLink implements Link {
         return count == 0 && !open ? -1 : count;
     }
 
-    /** Decrypts the next TLS record. Returns false if no complete record has arrived. */
+    /** Decrypts buffered TLS records until one yields data. Returns false if none does. */
     private boolean next() throws IOException {
         while (encryptedIn.hasRemaining()) {
             SSLEngineResult result = unwrap();

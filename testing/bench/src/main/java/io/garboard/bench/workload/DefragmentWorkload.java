@@ -34,7 +34,7 @@ final class DefragmentWorkload implements Workload {
         return Disturbance.measure(session, RpcMethod.DEFRAGMENT, () -> createFreeSpace(session));
     }
 
-    /** Creates free space, and returns the empty Defragment request. Runs last, since puts would reuse the space. */
+    /** Frees space, and returns the Defragment request. Runs just before the call, or puts would reuse the space. */
     private static byte[] createFreeSpace(Session session) throws IOException {
         int objects = session.scaled(OBJECTS);
         Disturbance.prepare(session, REVISIONS_EACH * objects, objects, session.valueSizeBytes());

@@ -14,7 +14,7 @@ import java.util.function.Supplier;
  * @param next supplies the encoded requests
  * @param rows the expected number of key-values in each response
  * @param count the expected {@code count} field of each response
- * @param rowBytes the minimum size of each key-value
+ * @param rowBytes the minimum size of a response, per key-value
  */
 record Ranges(Supplier<byte[]> next, int rows, long count, int rowBytes) implements Requests {
 

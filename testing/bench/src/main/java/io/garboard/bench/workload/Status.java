@@ -3,7 +3,6 @@ package io.garboard.bench.workload;
 import io.garboard.bench.server.Probe;
 import java.io.IOException;
 
-/** Reads the first member's {@code Status} response. */
 final class Status {
 
     private Status() {}

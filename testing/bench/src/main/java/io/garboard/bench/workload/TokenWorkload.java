@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 final class TokenWorkload implements Workload {
 
     private static final int TURNS = 10;
-    /** Each measurement opens new connections, and warms them up for its own duration divided by this number. */
+    /** Each measurement opens new connections. Their warm-up time is the measured duration divided by this number. */
     private static final int WARM_UP_DIVISOR = 8;
 
     @Override

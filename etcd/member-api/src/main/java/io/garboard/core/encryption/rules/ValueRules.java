@@ -37,8 +37,8 @@ public final class ValueRules {
     }
 
     /**
-     * Whether every put in the command is allowed. During re-encryption, {@code ignore_value} puts of encrypted keys
-     * are refused, because they would copy an old value to a revision that the re-encryption does not scan.
+     * Whether the command's puts and comparisons are allowed. During re-encryption, {@code ignore_value} puts under a
+     * current or former prefix are refused: they would copy an old value to a revision that is not scanned.
      */
     public boolean allow(Command command) {
         if (secret.isEmpty() && former.isEmpty()) {
