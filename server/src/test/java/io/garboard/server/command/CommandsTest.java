@@ -91,7 +91,7 @@ class CommandsTest {
             undelete -n shop --cert c.crt --key missing.key          | does not count as the certificate's key
             undelete -n shop/../x                                    | --namespace: 'shop/../x'
             undelete -n shop --to yesterday                          | --to: 'yesterday'
-            undelete -n shop --to-revision 0                         | above 0
+            undelete -n shop --to-revision 0                         | must be positive
             undelete -n shop --to-revision 5 --to 2026-01-01T00:00:00Z | either --to or --to-revision
             undelete -n shop -w json                                 | --yes or --dry-run
             history -n shop --snapshot a --backup-config b           | either --snapshot or --backup-config

@@ -255,7 +255,7 @@ class ExternalMembershipTest {
         run(1, () -> {
             cutOff(members.get(0));
             assertThat(members.get(0).life.waiting().text())
-                    .containsSubsequence("m2 does not respond", "m3 does not answer", UNKNOWN, "continue-from")
+                    .containsSubsequence("m2 does not respond", "m3 does not respond", UNKNOWN, "continue-from")
                     .doesNotContain("the cluster has no quorum");
             simulation.cuts.clear();
         });

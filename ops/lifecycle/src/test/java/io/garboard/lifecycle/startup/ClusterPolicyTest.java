@@ -29,7 +29,7 @@ class ClusterPolicyTest {
     @ParameterizedTest
     @CsvSource(textBlock = """
             0, STOPPED,  SILENT,    SILENT,   UNKNOWN, Start
-            0, EMPTY,    EMPTY,     EMPTY,    NONE,    Found
+            0, EMPTY,    EMPTY,     EMPTY,    NONE,    BootstrapCluster
             0, EMPTY,    EMPTY,     EMPTY,    ONE,     Restore
             1, EMPTY,    EMPTY,     EMPTY,    NONE,    FORMING
             1, EMPTY,    EMPTY,     EMPTY,    ONE,     FORMING
@@ -133,7 +133,7 @@ class ClusterPolicyTest {
             1, UNUSABLE, STOPPED,  SILENT,   true,  false, ForceNewCluster
             1, SILENT,   STOPPED,  EMPTY,    true,  false, CONTINUE_FROM
             0, EMPTY,    EMPTY,    STOPPED,  true,  false, NO_QUORUM
-            0, UNUSABLE, EMPTY,    UNUSABLE, true,  false, Found
+            0, UNUSABLE, EMPTY,    UNUSABLE, true,  false, BootstrapCluster
             0, UNUSABLE, EMPTY,    UNUSABLE, false, false, UNUSABLE_DATA
             0, EMPTY,    EMPTY,    UNUSABLE, true,  true,  UNUSABLE_DATA
             0, UNUSABLE, SILENT,   UNUSABLE, true,  false, NO_ANSWER

@@ -21,7 +21,7 @@ class ExternalPolicyTest {
 
     @ParameterizedTest
     @CsvSource(textBlock = """
-            nobody,                    '',         NONE,    Found
+            nobody,                    '',         NONE,    BootstrapCluster
             nobody,                    '',         ONE,     NO_ANSWER
             nobody,                    '',         UNKNOWN, BACKUP_STORE
             nobody,                    called,     NONE,    NO_ANSWER
