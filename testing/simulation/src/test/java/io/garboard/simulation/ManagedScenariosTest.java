@@ -73,6 +73,8 @@ class ManagedScenariosTest {
             simulation.store.unreadableFor = List.of(members.get(2));
 
             rollOut(new ClusterGoal.Restore("a", null, 0, ""), null);
+            // Four restarts follow each other, and each takes a random few seconds.
+            simulation.runFor(20 * SECOND);
 
             assertThat(simulation.counts).containsEntry("restores by setting", 1);
         });
