@@ -22,6 +22,7 @@ import java.util.stream.Stream;
 final class DataFiles {
 
     private static final Pattern DATA = Pattern.compile("data-([0-9]{1,18})\\.mdb");
+    private static final Pattern OWN = Pattern.compile(DATA.pattern() + "(\\.tmp)?(-lock)?");
     private static final String LOCK_SUFFIX = "-lock";
     private static final String TEMPORARY_SUFFIX = ".tmp";
 
@@ -52,7 +53,7 @@ final class DataFiles {
     void deleteLeftovers(long number) throws IOException {
         for (Path file : list()) {
             String name = file.getFileName().toString();
-            if (name.startsWith("data-") && number(file) != number) {
+            if (OWN.matcher(name).matches() && number(file) != number) {
                 Files.delete(file);
             }
         }

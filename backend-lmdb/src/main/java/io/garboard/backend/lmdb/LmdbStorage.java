@@ -61,8 +61,8 @@ final class LmdbStorage implements StateMachineStorage {
 
     private Generation openNewest() throws StorageException {
         try {
-            long number = files.newest();
-            files.deleteLeftovers(number);
+            long found = files.newest();
+            long number = found;
             if (number == 0) {
                 // Create the file under a temporary name, so that an empty data file always means corruption.
                 number = 1;
@@ -72,6 +72,7 @@ final class LmdbStorage implements StateMachineStorage {
                 files.publish(number);
             }
             DataFileCheck.check(files.data(number));
+            files.deleteLeftovers(found);
             return open(number, files.data(number));
         } catch (IOException e) {
             throw LmdbFailures.of(e, "open", config.directory());

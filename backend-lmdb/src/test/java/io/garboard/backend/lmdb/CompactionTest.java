@@ -221,6 +221,28 @@ class CompactionTest {
         }
     }
 
+    @Test
+    void startDeletesTheOlderGenerationButNoFileOfAnOperator() throws StorageException, IOException {
+        Opened.open(directory).close();
+        for (String name : List.of("data-2.mdb", "data-1.mdb.bak", "data-old.mdb")) {
+            Files.copy(directory.resolve("data-1.mdb"), directory.resolve(name));
+        }
+        Opened.open(directory).close();
+        assertThat(names())
+                .containsExactlyInAnyOrder(
+                        "ENGINE", "LOCK", "data-2.mdb", "data-2.mdb-lock", "data-1.mdb.bak", "data-old.mdb");
+    }
+
+    @Test
+    void startDeletesNothingIfTheNewestFileIsCorrupt() throws StorageException, IOException {
+        Opened.open(directory).close();
+        Files.write(directory.resolve("data-2.mdb"), new byte[100]);
+        Files.write(directory.resolve("data-3.mdb.tmp"), new byte[100]);
+        List<String> before = names();
+        assertThatThrownBy(() -> Opened.open(directory).close()).hasMessageContaining("data-2.mdb is corrupt");
+        assertThat(names()).containsExactlyInAnyOrderElementsOf(before);
+    }
+
     /** What is done between the steps. */
     private interface Rest {
         void run(BooleanSupplier stopped) throws StorageException;
