@@ -47,11 +47,12 @@ final class PageBuilder {
     /**
      * Whether another entry should go on this page, including its overflow pages. As in bbolt, a leaf takes a second
      * row even if it must grow, since a single row of just over 4 KiB would leave half of its two pages empty. The page
-     * does not grow after a huge first row: alone it wastes little space, and readers need less memory.
+     * does not grow after a huge first row: alone it wastes little space, and readers need less memory. A branch
+     * always takes a second child, or the tree would never narrow to a root.
      */
     boolean accepts(int keyLength, int valueBytes) {
         return count == 0
-                || (leaf && count == 1 && pages() < HUGE_ROW_PAGES)
+                || (count == 1 && (!leaf || pages() < HUGE_ROW_PAGES))
                 || sizeBytes(count + 1, contentBytes + keyLength + (long) valueBytes)
                         <= (long) pages() * BoltWriter.PAGE_BYTES;
     }

@@ -195,4 +195,17 @@ class BoltFileTest {
             assertThat(keys).containsExactly("01", "02");
         }
     }
+
+    @Test
+    void keysThatFillABranchPageRoundTrip() throws IOException {
+        SplittableRandom random = new SplittableRandom(firstSeed);
+        for (int keyBytes : List.of(2_100, 4_000, 5_000, 32_768, 140_000)) {
+            Map<String, String> rows = new TreeMap<>();
+            while (rows.size() < 21) {
+                rows.put(text(random, keyBytes), "01");
+            }
+            Map<String, Map<String, String>> content = Map.of("authUsers", rows);
+            assertThat(read(write(content))).as("keys of %s bytes", keyBytes).isEqualTo(content);
+        }
+    }
 }
