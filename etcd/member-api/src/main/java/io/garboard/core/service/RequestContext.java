@@ -94,7 +94,7 @@ public final class RequestContext {
 
     /** Marks the request as proposed to the Raft log. Returns false if it has ended, and must not be proposed. */
     public boolean tryPropose() {
-        return state == PROPOSED || STATE.compareAndSet(this, WAITING, PROPOSED);
+        return STATE.compareAndSet(this, WAITING, PROPOSED) || state == PROPOSED;
     }
 
     /** Whether the request was proposed to the Raft log, and so may take effect even if the caller gets an error. */
