@@ -6,6 +6,7 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.StreamReadConstraints;
+import com.fasterxml.jackson.core.exc.StreamConstraintsException;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.EnumDescriptor;
@@ -70,6 +71,8 @@ final class JsonDecoder {
             new JsonDecoder(in).object(message, 0);
         } catch (InvalidProtocolBufferException e) {
             throw e;
+        } catch (StreamConstraintsException e) {
+            throw new InvalidProtocolBufferException("proto: syntax error: a token is too long or nested too deeply");
         } catch (JsonProcessingException e) {
             throw new InvalidProtocolBufferException("proto: syntax error " + position(e.getLocation()));
         } catch (IOException e) {

@@ -242,6 +242,14 @@ final class JsonMessagesTest {
                 .isInstanceOf(InvalidProtocolBufferException.class);
     }
 
+    @Test
+    void inputBeyondTheParsersLimitsIsRefused() {
+        for (String field :
+                List.of("\"limit\":" + "1".repeat(2_000), "\"nope\":" + "[".repeat(2_000) + "]".repeat(2_000))) {
+            assertThatThrownBy(() -> range(field)).isInstanceOf(InvalidProtocolBufferException.class);
+        }
+    }
+
     /** Each transaction in another takes two levels. */
     private static String nested(int transactions) {
         return "{\"success\":[{\"request_txn\":".repeat(transactions) + "{}" + "}]}".repeat(transactions);
