@@ -78,6 +78,13 @@ final class LeaseTimes {
         }
     }
 
+    synchronized boolean restartAllIfPrimary(Collection<Lease> leases, long nowNanos) {
+        if (primary) {
+            promote(leases, nowNanos, 0);
+        }
+        return primary;
+    }
+
     /** Postpones expiries so that at most {@link #EXPIRIES_PER_SECOND_MAX} leases expire in any second. */
     private static void spread(List<Lease> byExpiry) {
         for (int i = EXPIRIES_PER_SECOND_MAX; i < byExpiry.size(); i++) {

@@ -192,11 +192,13 @@ public final class Lessor implements LeaseRegistry {
     }
 
     /**
-     * Restarts the TTL of every lease, even an expired one, and lets the waiting renewals succeed. Call only on the
-     * leader, since this also makes the lessor the primary.
+     * Restarts the TTL of every lease, even an expired one, and lets the waiting renewals succeed. Does nothing unless
+     * this lessor is the primary.
      */
     public void renewAll() {
-        promote(Duration.ZERO);
+        if (!times.restartAllIfPrimary(table.all(), nanoClock.getAsLong())) {
+            return;
+        }
         for (Lease lease : table.all()) {
             Renewal renewed = new Renewal(Status.RENEWED, lease.ttlSeconds, false);
             lease.takeWaiting().forEach(callback -> callback.accept(renewed));

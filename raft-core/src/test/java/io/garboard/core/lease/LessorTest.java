@@ -149,4 +149,17 @@ class LessorTest {
         assertThat(expiredUntil(8)).isZero();
         assertThat(expiredUntil(9)).isEqualTo(1);
     }
+
+    @Test
+    void renewing_all_leases_does_not_undo_a_demotion() {
+        lessor.promote(Duration.ZERO);
+        lessor.grant(1, 5, rows);
+        now.addAndGet(6 * SECOND);
+        lessor.renewAll();
+        assertThat(lessor.expired(10)).isEmpty();
+
+        lessor.demote();
+        lessor.renewAll();
+        assertThat(lessor.isPrimary()).isFalse();
+    }
 }
