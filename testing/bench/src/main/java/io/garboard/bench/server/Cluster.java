@@ -83,7 +83,7 @@ public final class Cluster implements Servers {
         long deadline = startNanos + READY_TIMEOUT.toNanos();
         for (int i = 0; i < members.size(); i++) {
             MemberProcess member = members.get(i);
-            while (!Probe.isServing(addresses.get(i), tls)) {
+            while (!Probe.isServing(addresses.get(i), tls, authentication != null)) {
                 if (!member.isAlive() || System.nanoTime() > deadline) {
                     throw new IOException("the server did not become ready; its log: " + member.log());
                 }

@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A key file and a configuration that make Garboard encrypt the values under {@code /registry/}. */
+/** A key file and a configuration that make Garboard encrypt the values of all workloads. */
 final class EncryptionMaterial {
 
     private EncryptionMaterial() {}
@@ -31,7 +31,10 @@ final class EncryptionMaterial {
             throw new IOException(command + " ended with " + code + ": " + Files.readString(log));
         }
         Path config = directory.resolve("encryption.yaml");
-        Files.writeString(config, "keyService:\n  provider: local\n  keyFile: " + key + "\nprefixes: ['/registry/']\n");
+        Files.writeString(
+                config,
+                "keyService:\n  provider: local\n  keyFile: " + key
+                        + "\nprefixes: ['/registry/', '/large/', '/leases/']\n");
         return "--encryption-config=" + config;
     }
 }

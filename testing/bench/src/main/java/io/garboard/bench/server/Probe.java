@@ -27,9 +27,11 @@ public final class Probe {
     private Probe() {}
 
     /** Returns whether a linearizable read succeeds. Sleeps briefly after a failure, so callers can loop on it. */
-    static boolean isServing(InetSocketAddress member, @Nullable SSLContext tls) throws InterruptedException {
+    static boolean isServing(InetSocketAddress member, @Nullable SSLContext tls, boolean logsIn)
+            throws InterruptedException {
         try {
-            ask(member, tls, RpcMethod.RANGE, READ);
+            String token = logsIn ? new Authentication(member, tls).logIn() : null;
+            ask(member, tls, token, RpcMethod.RANGE, READ);
             return true;
         } catch (IOException e) {
             // The member is not listening yet, or has no leader yet.
@@ -46,11 +48,6 @@ public final class Probe {
         } catch (InvalidProtocolBufferException e) {
             throw new IOException("the server's status cannot be decoded", e);
         }
-    }
-
-    private static byte[] ask(InetSocketAddress member, @Nullable SSLContext tls, RpcMethod method, byte[] message)
-            throws IOException {
-        return ask(member, tls, null, method, message);
     }
 
     /** Makes one unary call, and returns the encoded response. Throws if the status is not OK. */

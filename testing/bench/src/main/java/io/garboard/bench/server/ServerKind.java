@@ -14,7 +14,7 @@ import java.util.Map;
  * @param urls the client URLs of a running cluster; otherwise empty
  * @param flags extra flags for the command
  * @param environment extra environment variables for the command
- * @param encrypted whether the server is Garboard, and must encrypt the values under {@code /registry/}
+ * @param encrypted whether the server is Garboard, and must encrypt the values of all workloads
  */
 public record ServerKind(
         String name,

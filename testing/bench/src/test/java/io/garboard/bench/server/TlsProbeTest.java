@@ -22,7 +22,7 @@ class TlsProbeTest {
             ExternalServers servers = ExternalServers.at(
                     List.of("https://127.0.0.1:" + server.address().getPort()));
             assertThat(Probe.status(servers).getVersion()).isEqualTo("test");
-            assertThat(Probe.isServing(servers.addresses().get(0), servers.tls()))
+            assertThat(Probe.isServing(servers.addresses().get(0), servers.tls(), false))
                     .isTrue();
         }
     }
@@ -33,7 +33,7 @@ class TlsProbeTest {
         try (TestServer server = new TestServer(builder -> builder.http(0))) {
             port = server.address().getPort();
         }
-        assertThat(Probe.isServing(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), null))
+        assertThat(Probe.isServing(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), null, false))
                 .isFalse();
     }
 }
