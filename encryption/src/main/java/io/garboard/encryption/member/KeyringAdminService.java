@@ -136,15 +136,14 @@ public final class KeyringAdminService {
         return new KeyringChangeException("the member is shutting down");
     }
 
-    /** Makes the configured prefixes the only encrypted ones. Creates a keyring if there is no readable one. */
+    /** Makes the configured prefixes the only encrypted ones. Creates a keyring if there is none. */
     void adoptSettings(EncryptionState state) throws KeyServiceException, KeyringChangeException, InterruptedException {
-        Keyring present = MemberEncryption.keyringOf(state);
-        Keyring keyring = present == null ? editor.create() : present;
+        Keyring keyring = state.getKeyring().isEmpty() ? editor.create() : requireKeyring(state);
         Set<ByteString> secret = new LinkedHashSet<>(MemberEncryption.bytes(settings.prefixes()));
         Set<ByteString> former = new LinkedHashSet<>(state.getSecretPrefixesList());
         former.addAll(state.getFormerPrefixesList());
         former.removeAll(secret);
-        propose(changeOf(state, keyring)
+        propose(changeOf(state, keyring, settings.passKubernetes())
                 .addAllSecretPrefixes(secret)
                 .addAllFormerPrefixes(former)
                 .setStartReencryption(true)
@@ -214,27 +213,31 @@ public final class KeyringAdminService {
     private static Keyring requireKeyring(EncryptionState state) throws KeyringChangeException {
         Keyring keyring = MemberEncryption.keyringOf(state);
         if (keyring == null) {
-            throw new KeyringChangeException("there is no keyring: nothing is encrypted");
+            throw new KeyringChangeException(
+                    state.getKeyring().isEmpty()
+                            ? "there is no keyring: nothing is encrypted"
+                            : "the keyring is corrupt, or was written by a newer version of Garboard");
         }
         return keyring;
     }
 
-    /** Replaces the keyring and keeps the prefixes. {@code rewrite} also starts a re-encryption. */
+    /** Replaces the keyring and keeps the settings in effect. {@code rewrite} also starts a re-encryption. */
     private void replace(EncryptionState state, Keyring keyring, boolean rewrite)
             throws KeyringChangeException, InterruptedException {
-        propose(changeOf(state, keyring)
+        boolean passKubernetes = state.getRequiredValueStartsList().contains(EncryptionRules.KUBERNETES_MARK);
+        propose(changeOf(state, keyring, passKubernetes)
                 .addAllSecretPrefixes(state.getSecretPrefixesList())
                 .addAllFormerPrefixes(state.getFormerPrefixesList())
                 .setStartReencryption(rewrite));
     }
 
     /** Starts building a change that installs {@code keyring}. The caller adds the prefixes. */
-    private EncryptionChange.Builder changeOf(EncryptionState state, Keyring keyring) {
+    private static EncryptionChange.Builder changeOf(EncryptionState state, Keyring keyring, boolean passKubernetes) {
         EncryptionChange.Builder change = EncryptionChange.newBuilder()
                 .setExpectedVersion(state.getVersion())
                 .setKeyring(ByteString.copyFrom(keyring.toBytes()))
                 .addRequiredValueStarts(startOf(keyring, keyring.active()));
-        if (settings.passKubernetes()) {
+        if (passKubernetes) {
             change.addRequiredValueStarts(EncryptionRules.KUBERNETES_MARK);
         }
         keyring.inUse().forEach(epoch -> change.addForbiddenValueStarts(startOf(keyring, epoch)));

@@ -94,7 +94,7 @@ public final class RestoredEncryption {
                         .toList();
     }
 
-    private static Keyring parse(EncryptionState state) throws IOException {
+    static Keyring parse(EncryptionState state) throws IOException {
         try {
             return Keyring.parse(state.getKeyring().toByteArray());
         } catch (Keyring.FormatException e) {

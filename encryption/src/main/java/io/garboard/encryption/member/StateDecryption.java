@@ -25,16 +25,16 @@ public final class StateDecryption {
     }
 
     /**
-     * Unwraps the keyring of a saved encryption state. Without a readable keyring, rows are returned unchanged.
+     * Unwraps the keyring of a saved encryption state. Without a keyring, rows are returned unchanged.
      *
      * @param keys accesses the key service that wrapped the keyring
-     * @throws IOException if an epoch cannot be unwrapped
+     * @throws IOException if the keyring cannot be parsed, or an epoch cannot be unwrapped
      */
     public static StateDecryption of(EncryptionState state, KeyringEditor keys) throws IOException {
-        Keyring keyring = MemberEncryption.keyringOf(state);
-        if (keyring == null) {
+        if (state.getKeyring().isEmpty()) {
             return new StateDecryption(null);
         }
+        Keyring keyring = RestoredEncryption.parse(state);
         UnwrappedKeyring unwrapped =
                 UnwrappedKeyring.unwrap(keyring, UnwrappedKeyring.stillWrapped(keyring), keys::unwrap);
         for (Keyring.Epoch epoch : keyring.inUse()) {

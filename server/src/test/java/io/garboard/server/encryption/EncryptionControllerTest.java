@@ -3,6 +3,10 @@ package io.garboard.server.encryption;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.garboard.core.command.EncryptionChange;
+import io.garboard.encryption.keyring.KeyringEditor;
+import java.security.SecureRandom;
+import java.time.InstantSource;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
@@ -111,5 +115,34 @@ class EncryptionControllerTest {
         await("all agree", () -> cluster.state().getSecretPrefixesList().contains(ByteString.copyFromUtf8("t")));
         awaitStatus(other, "all as they should be");
         assertThat(other.status()).doesNotContain("configured differently");
+    }
+
+    @Test
+    void a_rotation_keeps_the_pass_through_that_is_in_effect() throws Exception {
+        FakeMember member = cluster.join("m1", "s");
+        KeyringEditor editor =
+                new KeyringEditor("scripted", member.keyService, new SecureRandom(), InstantSource.system());
+        ByteString mark = ByteString.copyFromUtf8("k8s:enc:");
+        cluster.change(EncryptionChange.newBuilder()
+                .setKeyring(ByteString.copyFrom(editor.create().toBytes()))
+                .addSecretPrefixes(ByteString.copyFromUtf8("s"))
+                .addRequiredValueStarts(mark)
+                .build());
+
+        member.administration().rotateDek();
+        assertThat(cluster.state().getRequiredValueStartsList()).contains(mark);
+    }
+
+    @Test
+    void an_unparsable_keyring_is_not_replaced() throws Exception {
+        ByteString unparsable = ByteString.copyFromUtf8("garbage");
+        cluster.change(EncryptionChange.newBuilder().setKeyring(unparsable).build());
+        FakeMember leader = cluster.join("m1", "s");
+        cluster.leader = leader;
+
+        await(
+                "the leader has tried its settings",
+                () -> leader.polls.get() > 1 || cluster.state().getVersion() > 1);
+        assertThat(cluster.state().getKeyring()).isEqualTo(unparsable);
     }
 }
