@@ -4,7 +4,7 @@ import java.math.BigDecimal;
 import java.util.Locale;
 
 /**
- * Normalizes the YAML 1.1 booleans and integers that etcd accepts. Callers apply this only to settings of those types,
+ * Normalizes the YAML 1.1 booleans and integers that etcd accepts. Callers do not apply this to text settings,
  * so that a member may still be named {@code no}.
  */
 public final class YamlScalars {

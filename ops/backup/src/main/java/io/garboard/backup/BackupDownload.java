@@ -45,7 +45,7 @@ final class BackupDownload implements AutoCloseable {
 
     record Fetched(SavedState state, ByteString sha256) {}
 
-    /** Opens a file from its unpacked content. Called by several threads at once. */
+    /** Reads a decompressed backup file into a saved state. Called by several threads at once. */
     interface Opener {
         Fetched open(String name, InputStream content) throws IOException;
     }

@@ -266,7 +266,7 @@ public final class ClientConnection implements ResponseRoom {
                 && (!globalBuffers.isFullOfResponses() || (!isLong && waitingBytes < LOW_WATER_BYTES)));
     }
 
-    /** Returns the buffered response bytes. The largest response counts only for a read that may return many rows. */
+    /** Returns the buffered response bytes, less the largest response unless {@code isLong} (a read of many rows). */
     private long waitingBytes(boolean isLong) {
         return createdBytes.get() + unsentBytes + socketQueueBytes(channel) - (isLong ? 0 : largestResponseBytes);
     }

@@ -86,7 +86,7 @@ public final class GrowthTracker {
     private long period;
     private long periodStartRevision;
 
-    /** Up to this period, measured write rates are accepted as usual, since there is nothing to compare them with. */
+    /** Up to this period, measured write rates become the baseline, since there is nothing to compare them with. */
     private long lastTrustedPeriod;
 
     /** Creates a tracker. The argument of {@code sampler} is the revision after which a write counts as recent. */

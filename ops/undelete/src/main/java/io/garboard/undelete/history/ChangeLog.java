@@ -42,7 +42,7 @@ public final class ChangeLog implements Segment.Listener {
         void gap(long after, long next);
     }
 
-    /** A key's previous version. {@code intactAt} is the revision before its deletion began, or 0 if none is known. */
+    /** A key's previous version. {@code intactAt} is the revision before the object became Terminating, or 0. */
     private record Previous(Spool.Stored version, long intactAt) {}
 
     private ChangeLog(Selection selection, Spool spool, Printer printer) {
