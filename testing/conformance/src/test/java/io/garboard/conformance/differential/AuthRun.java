@@ -73,7 +73,11 @@ final class AuthRun implements AutoCloseable {
 
     void run(int operations) {
         addRoot();
-        for (int i = 0; i < operations; i++) {
+        // Some seeds need more operations before a user has been both served and denied.
+        List<Status.Code> needed = List.of(Status.Code.OK, Status.Code.PERMISSION_DENIED);
+        for (int i = 0;
+                i < operations || (i < 20 * operations && !answers.keySet().containsAll(needed));
+                i++) {
             try {
                 step();
             } catch (AssertionError | RuntimeException e) {
