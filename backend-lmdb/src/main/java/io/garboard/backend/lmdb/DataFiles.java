@@ -51,6 +51,9 @@ final class DataFiles {
      * data file (number 0), because a leftover may then be the last copy.
      */
     void deleteLeftovers(long number) throws IOException {
+        if (number == 0) {
+            return;
+        }
         for (Path file : list()) {
             String name = file.getFileName().toString();
             if (OWN.matcher(name).matches() && number(file) != number) {

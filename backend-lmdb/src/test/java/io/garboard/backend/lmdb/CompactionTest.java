@@ -234,6 +234,16 @@ class CompactionTest {
     }
 
     @Test
+    void aStartThatFoundNoDataFileKeepsTheOneItPublished() throws IOException {
+        DataFiles files = new DataFiles(directory);
+        long found = files.newest();
+        Files.write(files.temporary(1), new byte[100]);
+        files.publish(1);
+        files.deleteLeftovers(found);
+        assertThat(names()).containsExactly("data-1.mdb");
+    }
+
+    @Test
     void startDeletesNothingIfTheNewestFileIsCorrupt() throws StorageException, IOException {
         Opened.open(directory).close();
         Files.write(directory.resolve("data-2.mdb"), new byte[100]);
