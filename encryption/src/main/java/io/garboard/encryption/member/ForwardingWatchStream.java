@@ -30,6 +30,11 @@ public abstract class ForwardingWatchStream implements WatchStream {
     }
 
     @Override
+    public boolean acceptsRequests() {
+        return stream.acceptsRequests();
+    }
+
+    @Override
     public @Nullable EtcdError ended() {
         return stream.ended();
     }

@@ -2,6 +2,7 @@ package io.garboard.client;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.garboard.client.PartialRevision.DroppedException;
 import io.garboard.etcd.mvcc.Event;
 import io.garboard.etcd.rpc.WatchCreateRequest;
 import io.garboard.etcd.wire.WatchResponse;
@@ -11,12 +12,12 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.BooleanSupplier;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Converts watch response fragments into self-contained responses, for watchers that did not ask for fragments. Events
- * of one revision stay together, unless {@code passesParts} leaves joining them to the client. Confined to the thread
+ * of one revision stay together, unless memory is short and the client can join them itself. Confined to the thread
  * that polls the stream, except for {@link #created}.
  *
  * <p>A create request need not contain the watch id, because etcd can assign it. etcd confirms the requests in order,
@@ -24,33 +25,25 @@ import org.jspecify.annotations.Nullable;
  */
 final class Fragments {
 
-    private static final long EVENT_OVERHEAD_BYTES = 48;
-
     /** The {@code fragment} flag of each create request that has no response yet, oldest first. */
     private final List<Boolean> pendingFragmentFlags = new ArrayList<>();
 
     /** The ids of the watchers that asked for fragments, and so receive them unchanged. */
     private final Set<Long> passThroughIds = new HashSet<>();
 
-    /** By watch id, the events of the previous fragment's last revision, which the next fragment may continue. */
-    private final Map<Long, List<ByteString>> held = new HashMap<>();
+    private final Map<Long, PartialRevision> heldByWatchId = new HashMap<>();
 
-    private final BooleanSupplier passesParts;
-    private long heldBytes;
+    private final boolean clientJoins;
+    private final LongPredicate budgetHasRoom;
+    private long budgetedBytes;
 
-    /** @param passesParts whether to forward fragments at once, for the client to join, instead of buffering */
-    Fragments(BooleanSupplier passesParts) {
-        this.passesParts = passesParts;
+    Fragments(boolean clientJoins, LongPredicate budgetHasRoom) {
+        this.clientJoins = clientJoins;
+        this.budgetHasRoom = budgetHasRoom;
     }
 
-    long heldBytes() {
-        return heldBytes;
-    }
-
-    private static long sizeBytes(List<ByteString> events) {
-        return events.stream()
-                .mapToLong(event -> EVENT_OVERHEAD_BYTES + event.size())
-                .sum();
+    long budgetedBytes() {
+        return budgetedBytes;
     }
 
     synchronized void created(WatchCreateRequest request) {
@@ -63,7 +56,7 @@ final class Fragments {
 
     /** Returns the response to send to the client, or null if all its events must wait for the next fragment. */
     @Nullable
-    WatchResponse next(WatchResponse response) throws InvalidProtocolBufferException {
+    WatchResponse next(WatchResponse response) throws InvalidProtocolBufferException, DroppedException {
         long id = response.getWatchId();
         if (response.getCreated() && nextFragmentFlag()) {
             passThroughIds.add(id);
@@ -71,35 +64,56 @@ final class Fragments {
         if (response.getCanceled()) {
             passThroughIds.remove(id);
         }
-        List<ByteString> before = held.remove(id);
-        heldBytes -= before == null ? 0 : sizeBytes(before);
+        PartialRevision before = heldByWatchId.remove(id);
+        budgetedBytes -= before == null ? 0 : before.budgetedBytes();
         if (passThroughIds.contains(id) || (before == null && !response.getFragment())) {
             return response;
         }
-        List<ByteString> events = new ArrayList<>(before == null ? List.of() : before);
-        events.addAll(response.getEventsList());
-        if (response.getFragment() && passesParts.getAsBoolean()) {
-            return response.toBuilder().clearEvents().addAllEvents(events).build();
+
+        List<ByteString> events = response.getEventsList();
+        if (!response.getFragment()) {
+            return join(response, before, events).build();
         }
-        int end = response.getFragment() ? startOfLastRevision(events) : events.size();
-        if (end < events.size()) {
-            // Copy the held events, because they would otherwise keep the whole response's bytes in memory.
-            List<ByteString> last = end == 0
-                    ? events
-                    : events.subList(end, events.size()).stream()
-                            .map(event -> ByteString.copyFrom(event.asReadOnlyByteBuffer()))
-                            .toList();
-            held.put(id, last);
-            heldBytes += sizeBytes(last);
+        int end = startOfLastRevision(events);
+        List<ByteString> last = events.subList(end, events.size());
+        boolean withinBudget = budgetHasRoom.test(PartialRevision.sizeBytes(last));
+        if (clientJoins && !withinBudget) {
+            return join(response, before, events).build();
         }
-        if (end == 0 && response.getFragment()) {
+        if (before != null && (last.isEmpty() || revisionOf(last.get(0)) == before.revision)) {
+            hold(id, before, events, withinBudget);
             return null;
         }
+        if (!last.isEmpty()) {
+            hold(id, new PartialRevision(revisionOf(last.get(0))), end == 0 ? last : copyOf(last), withinBudget);
+        }
+        return before == null && end == 0
+                ? null
+                : join(response, before, events.subList(0, end))
+                        .setFragment(false)
+                        .build();
+    }
+
+    private void hold(long id, PartialRevision partial, List<ByteString> events, boolean withinBudget)
+            throws DroppedException {
+        partial.add(events, withinBudget);
+        heldByWatchId.put(id, partial);
+        budgetedBytes += partial.budgetedBytes();
+    }
+
+    private static WatchResponse.Builder join(
+            WatchResponse response, @Nullable PartialRevision before, List<ByteString> events) throws DroppedException {
         return response.toBuilder()
-                .setFragment(false)
                 .clearEvents()
-                .addAllEvents(events.subList(0, end))
-                .build();
+                .addAllEvents(before == null ? List.of() : before.events())
+                .addAllEvents(events);
+    }
+
+    /** Copies events, which would otherwise keep their whole response in memory. */
+    private static List<ByteString> copyOf(List<ByteString> events) {
+        return events.stream()
+                .map(event -> ByteString.copyFrom(event.asReadOnlyByteBuffer()))
+                .toList();
     }
 
     private static int startOfLastRevision(List<ByteString> events) throws InvalidProtocolBufferException {

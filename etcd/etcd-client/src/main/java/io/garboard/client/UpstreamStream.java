@@ -8,6 +8,7 @@ import io.grpc.Status;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
@@ -41,6 +42,8 @@ final class UpstreamStream implements UpstreamCall.Listener {
     /** Whether the last poll found nothing. */
     private boolean drained;
 
+    private int unsentRequests;
+    private boolean requestsPaused;
     private long waitingBytes;
     private boolean begun;
     private boolean closed;
@@ -75,6 +78,17 @@ final class UpstreamStream implements UpstreamCall.Listener {
         }
     }
 
+    /** Ends a client's stream for lack of memory. No queued response is delivered after this. */
+    void evict(long heldBytes) {
+        close();
+        Objects.requireNonNull(account).end(heldBytes);
+    }
+
+    synchronized boolean acceptsRequests() {
+        requestsPaused = account != null && unsentRequests > 0 && !account.hasRoom();
+        return !requestsPaused;
+    }
+
     /** Sends a request. The first one starts the call. */
     void send(Opening request) {
         UpstreamCall current;
@@ -82,7 +96,10 @@ final class UpstreamStream implements UpstreamCall.Listener {
             if (closed) {
                 return;
             }
-            charge(begun ? costBytes(request) : 0);
+            if (begun) {
+                unsentRequests++;
+                charge(costBytes(request));
+            }
             if (begun && call == null) {
                 early.add(request);
                 return;
@@ -114,7 +131,19 @@ final class UpstreamStream implements UpstreamCall.Listener {
 
     private void forward(UpstreamCall target, Opening request) {
         long bytes = costBytes(request);
-        target.send(request.request(), () -> charge(-bytes));
+        target.send(request.request(), () -> written(bytes));
+    }
+
+    private void written(long bytes) {
+        boolean resume;
+        synchronized (this) {
+            charge(-bytes);
+            unsentRequests--;
+            resume = requestsPaused && unsentRequests == 0;
+        }
+        if (resume) {
+            onReady.run();
+        }
     }
 
     private static long costBytes(Opening request) {
@@ -147,7 +176,9 @@ final class UpstreamStream implements UpstreamCall.Listener {
             }
             responses.add(message);
             waitingBytes += message.length;
-            charge(message.length - Math.min(arrivingBytes, WATCH_WINDOW_BYTES));
+            if (account != null) {
+                charge(account.costBytes(message) - Math.min(arrivingBytes, WATCH_WINDOW_BYTES));
+            }
             endArrival();
         }
         onReady.run();
@@ -202,7 +233,7 @@ final class UpstreamStream implements UpstreamCall.Listener {
 
     private void settle(WatchBudget.Account budget, byte @Nullable [] polled) {
         if (polled != null) {
-            budget.add(-polled.length);
+            budget.add(-budget.costBytes(polled));
             if (polled.length > WATCH_WINDOW_BYTES) {
                 budget.endTurn();
             }

@@ -48,7 +48,8 @@ final class UpstreamWatch implements WatchService {
         Stream(RequestContext context, Runnable onReady) {
             this.context = context;
             this.stream = new UpstreamStream(route.inUse(), onReady);
-            this.fragments = new Fragments(() -> context.joinsFragments() && budget.isHalfFull());
+            this.fragments =
+                    new Fragments(context.joinsFragments(), bytes -> context.isInternal() || budget.hasRoom(bytes));
             if (!context.isInternal()) {
                 stream.chargeTo(budget, context.caller());
             }
@@ -71,6 +72,11 @@ final class UpstreamWatch implements WatchService {
             send(WatchRequest.newBuilder().setProgressRequest(WatchProgressRequest.getDefaultInstance()));
         }
 
+        @Override
+        public boolean acceptsRequests() {
+            return stream.acceptsRequests();
+        }
+
         private void send(WatchRequest.Builder request) {
             stream.send(UnaryCall.opening(WATCH, context, request.build(), false));
         }
@@ -80,9 +86,11 @@ final class UpstreamWatch implements WatchService {
             WatchResponse next = null;
             for (byte[] message = stream.poll(); message != null; message = next == null ? stream.poll() : null) {
                 try {
-                    long heldBytes = fragments.heldBytes();
+                    long budgetedBytes = fragments.budgetedBytes();
                     next = fragments.next(WATCH.parse(message));
-                    stream.charge(fragments.heldBytes() - heldBytes);
+                    stream.charge(fragments.budgetedBytes() - budgetedBytes);
+                } catch (PartialRevision.DroppedException e) {
+                    stream.evict(e.sizeBytes);
                 } catch (InvalidProtocolBufferException e) {
                     throw new IllegalStateException("the upstream sent a watch response that cannot be read", e);
                 }

@@ -36,8 +36,16 @@ final class WatchBudget {
         this.maxBytes = maxBytes;
     }
 
-    synchronized boolean isHalfFull() {
-        return totalBytes >= maxBytes / 2;
+    /** Whether a stream may buffer that many more bytes. Half of the limit is left for responses. */
+    synchronized boolean hasRoom(long bytes) {
+        return totalBytes + bytes <= maxBytes / 2;
+    }
+
+    /** A stream with over half of the budget gets a final error: resuming would fetch the same data. */
+    private Status errorFor(long heldBytes) {
+        return heldBytes > maxBytes / 2
+                ? Status.RESOURCE_EXHAUSTED.withDescription(EtcdError.ANSWER_TOO_LARGE.text())
+                : Status.UNAVAILABLE;
     }
 
     private void wakeWaiting() {
@@ -78,26 +86,31 @@ final class WatchBudget {
                 }
 
                 while (totalBytes > maxBytes) {
-                    // A stream with over half of the budget gets a final error: resuming would fetch the same data.
-                    holders.stream()
+                    Account victim = holders.stream()
                             .filter(holder -> holder.bytes > maxBytes / 2)
                             .findFirst()
-                            .ifPresentOrElse(
-                                    dominant -> dominant.end(Status.RESOURCE_EXHAUSTED.withDescription(
-                                            EtcdError.ANSWER_TOO_LARGE.text())),
-                                    () -> holders.iterator().next().end(Status.UNAVAILABLE));
+                            .orElse(holders.iterator().next());
+                    victim.end(victim.bytes);
                 }
             }
         }
 
-        private void end(Status status) {
+        boolean hasRoom() {
+            return WatchBudget.this.hasRoom(0);
+        }
+
+        /** Caps the charge for one response, so that its size alone never ends a stream. */
+        long costBytes(byte[] response) {
+            return Math.min(response.length, maxBytes / 3);
+        }
+
+        void end(long heldBytes) {
             LOG.warn(
-                    "ended a watch stream of {} that held {} bytes: watches take their limit of {} bytes of heap. Find the lagging client, or raise the memory limit",
+                    "ended a watch stream of {} that held {} bytes: the heap has no more room for watches. Find the lagging client, or raise the memory limit",
                     caller.address(),
-                    bytes,
-                    maxBytes);
+                    heldBytes);
             close();
-            evict.accept(status);
+            evict.accept(errorFor(heldBytes));
         }
 
         void polled() {

@@ -21,7 +21,7 @@ final class FragmentsTest {
     @ValueSource(ints = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10})
     void revisionsStayTogetherAndNothingIsLost(int number) throws Exception {
         SplittableRandom random = new SplittableRandom(Long.getLong("seed", number));
-        Fragments fragments = new Fragments(() -> false);
+        Fragments fragments = new Fragments(false, bytes -> random.nextBoolean());
         fragments.created(WatchCreateRequest.getDefaultInstance());
         fragments.next(response().setCreated(true).build());
         List<Long> sent = new ArrayList<>();
@@ -41,7 +41,7 @@ final class FragmentsTest {
             revision++;
         }
         assertThat(received).isEqualTo(sent);
-        assertThat(fragments.heldBytes()).isZero();
+        assertThat(fragments.budgetedBytes()).isZero();
     }
 
     private static void take(@Nullable WatchResponse response, List<Long> received) throws Exception {

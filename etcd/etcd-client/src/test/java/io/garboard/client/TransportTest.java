@@ -145,6 +145,21 @@ class TransportTest {
     }
 
     @Test
+    void oneResponseMayExceedTheBudget() throws Exception {
+        UpstreamStream stream = new UpstreamStream(endpoints, ready::release);
+        WatchBudget budget = new WatchBudget(10_000);
+        stream.chargeTo(budget, new Caller("", "client", Set.of()));
+
+        stream.message(new byte[20_000]);
+        // An eviction would run on the event loop.
+        loop.submit(() -> {}).get();
+
+        assertThat(stream.poll()).hasSize(20_000);
+        assertThat(budget.hasRoom(5_000)).isTrue();
+        assertThat(budget.hasRoom(5_001)).isFalse();
+    }
+
+    @Test
     void unsentRequestsBeyondTheBudgetEndTheStream() throws Exception {
         UpstreamStream stream = new UpstreamStream(endpoints, ready::release);
         stream.chargeTo(new WatchBudget(10_000), new Caller("", "client", Set.of()));

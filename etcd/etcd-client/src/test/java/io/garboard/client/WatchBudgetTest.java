@@ -27,7 +27,8 @@ class WatchBudgetTest {
 
         assertThat(heard).containsExactly("paused UNAVAILABLE");
         reading.close();
-        assertThat(budget.isHalfFull()).isFalse();
+        assertThat(budget.hasRoom(30)).isTrue();
+        assertThat(budget.hasRoom(31)).isFalse();
     }
 
     @Test

@@ -19,6 +19,7 @@ final class WatchExchange extends PolledExchange<WatchRequest, WatchResponse> {
     private @Nullable WatchStream stream;
     private @Nullable WatchResponse held;
     private boolean paused;
+    private boolean requestsPaused;
 
     WatchExchange(Opening<WatchResponse> opening, WatchService watch, WatchSendMetrics metrics) {
         super(opening);
@@ -35,6 +36,10 @@ final class WatchExchange extends PolledExchange<WatchRequest, WatchResponse> {
     protected @Nullable WatchResponse poll() {
         if (stream == null || paused) {
             return null;
+        }
+        if (requestsPaused && stream.acceptsRequests()) {
+            requestsPaused = false;
+            laterOnEventLoop(this::receiveNext);
         }
         WatchResponse next = held;
         if (next != null) {
@@ -86,7 +91,10 @@ final class WatchExchange extends PolledExchange<WatchRequest, WatchResponse> {
                 }
             }
         }
-        receiveNext();
+        requestsPaused = target != null && !target.acceptsRequests();
+        if (!requestsPaused) {
+            receiveNext();
+        }
     }
 
     @Override

@@ -22,6 +22,11 @@ public interface WatchStream {
     /** Requests a progress response with watch id -1. It is sent only if all of the stream's watchers are synced. */
     void requestProgress();
 
+    /** Whether the transport should read another request. After false, {@code onReady} signals when to ask again. */
+    default boolean acceptsRequests() {
+        return true;
+    }
+
     /**
      * Takes the next response, or null if there is none now. Called by one thread at a time, when the transport has room
      * for another message.

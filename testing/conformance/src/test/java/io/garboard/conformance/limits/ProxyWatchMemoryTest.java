@@ -101,16 +101,60 @@ class ProxyWatchMemoryTest {
         Watcher other = new Watcher(connect(), keys.size()).awaitCreated();
         other.read();
 
-        direct.kv()
-                .deleteRange(DeleteRangeRequest.newBuilder()
-                        .setKey(START)
-                        .setRangeEnd(END)
-                        .build());
+        deleteAll();
 
         assertThat(watcher.keys()).isEqualTo(keys);
         assertThat(other.outcome.get(3, TimeUnit.MINUTES).getCode())
                 .isIn(Status.Code.RESOURCE_EXHAUSTED, Status.Code.UNAVAILABLE);
         assertThat(other.keys).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, 45", "3, 15"})
+    void revisionsMayUseAllFreeHeap(int streams, int megabytes) throws Exception {
+        List<ByteString> keys = put(megabytes, 1_000_000);
+        List<Watcher> watchers = readers(streams, keys.size());
+
+        deleteAll();
+
+        for (Watcher watcher : watchers) {
+            assertThat(watcher.keys()).isEqualTo(keys);
+        }
+    }
+
+    @Test
+    void revisionsThatTogetherExceedTheHeapArriveWholeOrNotAtAll() throws Exception {
+        List<ByteString> keys = put(20, 1_000_000);
+        List<Watcher> watchers = readers(8, keys.size());
+
+        deleteAll();
+
+        for (Watcher watcher : watchers) {
+            Status end = watcher.outcome.get(3, TimeUnit.MINUTES);
+            assertThat(end.getCode()).isIn(Status.Code.OK, Status.Code.RESOURCE_EXHAUSTED, Status.Code.UNAVAILABLE);
+            assertThat(watcher.keys).isEqualTo(end.isOk() ? keys : List.of());
+        }
+        Watcher later = readers(1, 1).get(0);
+        assertThat(put(1, 1_000_000)).isEqualTo(later.keys());
+    }
+
+    @Test
+    void requestsBeyondTheBudgetWaitInTheClient() throws Exception {
+        List<ByteString> keys = put(1, 1);
+        Watcher watcher = new Watcher(connect(), 1).awaitCreated();
+
+        // etcd stops reading requests while its responses to these are unread.
+        WatchCreateRequest.Builder create = WatchCreateRequest.newBuilder().setKey(END);
+        for (int i = 0; i < 100_000; i++) {
+            watcher.call.sendMessage(
+                    WatchRequest.newBuilder().setCreateRequest(create).build());
+        }
+        create.setKey(keys.get(0)).setStartRevision(1);
+        watcher.call.sendMessage(
+                WatchRequest.newBuilder().setCreateRequest(create).build());
+        watcher.read();
+
+        assertThat(watcher.keys()).isEqualTo(keys);
     }
 
     @Test
@@ -125,6 +169,23 @@ class ProxyWatchMemoryTest {
         for (Watcher watcher : watchers) {
             assertThat(watcher.keys()).isEqualTo(keys);
         }
+    }
+
+    private List<Watcher> readers(int streams, int events) throws Exception {
+        List<Watcher> watchers = new ArrayList<>();
+        for (int i = 0; i < streams; i++) {
+            watchers.add(new Watcher(connect(), events).awaitCreated());
+        }
+        watchers.forEach(Watcher::read);
+        return watchers;
+    }
+
+    private void deleteAll() {
+        direct.kv()
+                .deleteRange(DeleteRangeRequest.newBuilder()
+                        .setKey(START)
+                        .setRangeEnd(END)
+                        .build());
     }
 
     private EtcdClient connect() {
