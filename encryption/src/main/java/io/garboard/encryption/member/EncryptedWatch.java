@@ -21,7 +21,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/** A watch service decorator that decrypts each watcher's events as they are sent. It queues no plaintext. */
+/** A watch service decorator that decrypts each watcher's events as they are sent. It caches no plaintext. */
 final class EncryptedWatch implements WatchService {
 
     private final WatchService inner;
@@ -55,8 +55,7 @@ final class EncryptedWatch implements WatchService {
         private final Runnable onReady;
         private final List<WatchCreateRequest> created = new CopyOnWriteArrayList<>();
         private final Set<Long> canceled = new HashSet<>();
-        private @Nullable WatchResponse waiting;
-        private int waits;
+        private @Nullable Decryption pending;
         private @Nullable EncryptionRules checkedWith;
         private int checkedCount;
         private boolean touched;
@@ -80,8 +79,8 @@ final class EncryptedWatch implements WatchService {
 
         @Override
         public @Nullable WatchResponse poll() {
-            while (true) {
-                WatchResponse next = waiting == null ? stream.poll() : waiting;
+            while (pending == null) {
+                WatchResponse next = stream.poll();
                 if (next == null) {
                     return null;
                 }
@@ -91,13 +90,9 @@ final class EncryptedWatch implements WatchService {
                 if (next.getEventsCount() == 0 || !touchesSecrets()) {
                     return next;
                 }
-                boolean waited = waiting != null;
-                waiting = null;
-                WatchResponse plain = plain(next, waited);
-                if (plain != null || waiting != null) {
-                    return plain;
-                }
+                pending = new Decryption(next);
             }
+            return finish(pending);
         }
 
         /**
@@ -127,34 +122,22 @@ final class EncryptedWatch implements WatchService {
             return touched;
         }
 
-        @SuppressWarnings("ReferenceEquality") // identity shows that nothing was decrypted
-        private @Nullable WatchResponse plain(WatchResponse response, boolean waited) {
+        private @Nullable WatchResponse finish(Decryption decryption) {
             EncryptionRules now = rules.current();
-            List<ByteString> plain = new ArrayList<>(response.getEventsCount());
-            boolean changed = false;
+            pending = null;
             try {
-                for (ByteString event : response.getEventsList()) {
-                    ByteString decrypted = EventDecryptor.decrypt(event, now);
-                    changed |= decrypted != event;
-                    plain.add(decrypted);
-                }
+                return decryption.resume(now);
             } catch (UnusableValueException e) {
-                return unusable(response, e, now, waited);
+                if (now.isTransient(e) && decryption.waits < WAITS_MAX) {
+                    pending = decryption;
+                    rules.retryLater(decryption.waits++, onReady);
+                    return null;
+                }
+                return cancelWatcher(decryption.withoutEvents, e);
             }
-            waits = 0;
-            return changed
-                    ? response.toBuilder().clearEvents().addAllEvents(plain).build()
-                    : response;
         }
 
-        private @Nullable WatchResponse unusable(
-                WatchResponse response, UnusableValueException failure, EncryptionRules now, boolean waited) {
-            waits = waited ? waits + 1 : 0;
-            if (now.isTransient(failure) && waits < WAITS_MAX) {
-                waiting = response;
-                rules.retryLater(waits, onReady);
-                return null;
-            }
+        private WatchResponse cancelWatcher(WatchResponse response, UnusableValueException failure) {
             canceled.add(response.getWatchId());
             stream.cancel(response.getWatchId());
             return WatchResponse.newBuilder()
@@ -163,6 +146,26 @@ final class EncryptedWatch implements WatchService {
                     .setCanceled(true)
                     .setCancelReason(String.valueOf(failure.getMessage()))
                     .build();
+        }
+    }
+
+    /** Replaces a response's events one by one, so that a large revision is not in the heap twice. */
+    private static final class Decryption {
+        final WatchResponse withoutEvents;
+        int waits;
+        private final List<ByteString> events;
+        private int nextIndex;
+
+        Decryption(WatchResponse response) {
+            withoutEvents = response.toBuilder().clearEvents().build();
+            events = new ArrayList<>(response.getEventsList());
+        }
+
+        WatchResponse resume(EncryptionRules rules) throws UnusableValueException {
+            for (; nextIndex < events.size(); nextIndex++) {
+                events.set(nextIndex, EventDecryptor.decrypt(events.get(nextIndex), rules));
+            }
+            return withoutEvents.toBuilder().addAllEvents(events).build();
         }
     }
 

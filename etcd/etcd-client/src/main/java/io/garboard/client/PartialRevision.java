@@ -4,21 +4,19 @@ import com.google.protobuf.ByteString;
 import java.lang.ref.SoftReference;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
- * The events of a revision that the next fragment may continue. Those beyond the {@link WatchBudget} are held by soft
- * references, so a revision can use all free heap, and the JVM drops it rather than run out of memory.
+ * The events of a revision that the next fragment may continue. Once it outgrows the {@link WatchBudget}, only soft
+ * references hold it, so it can use all free heap, and the JVM drops it rather than run out of memory.
  */
 final class PartialRevision {
 
     private static final long EVENT_OVERHEAD_BYTES = 48;
 
     final long revision;
-    private final List<Supplier<@Nullable List<ByteString>>> parts = new ArrayList<>();
+    private final List<SoftReference<List<ByteString>>> parts = new ArrayList<>();
+    private final List<List<ByteString>> stronglyHeld = new ArrayList<>();
     private long sizeBytes;
-    private long budgetedBytes;
 
     PartialRevision(long revision) {
         this.revision = revision;
@@ -31,7 +29,7 @@ final class PartialRevision {
     }
 
     long budgetedBytes() {
-        return budgetedBytes;
+        return stronglyHeld.isEmpty() ? 0 : sizeBytes;
     }
 
     void add(List<ByteString> events, boolean withinBudget) throws DroppedException {
@@ -39,14 +37,13 @@ final class PartialRevision {
         if (parts.stream().anyMatch(part -> part.get() == null)) {
             throw new DroppedException(sizeBytes);
         }
-        long bytes = sizeBytes(events);
-        sizeBytes += bytes;
-        if (withinBudget) {
-            budgetedBytes += bytes;
-            parts.add(() -> events);
+        if (withinBudget && stronglyHeld.size() == parts.size()) {
+            stronglyHeld.add(events);
         } else {
-            parts.add(new SoftReference<>(events)::get);
+            stronglyHeld.clear();
         }
+        parts.add(new SoftReference<>(events));
+        sizeBytes += sizeBytes(events);
     }
 
     List<ByteString> events() throws DroppedException {

@@ -216,6 +216,10 @@ final class UpstreamStream implements UpstreamCall.Listener {
             response = responses.poll();
             if (response != null) {
                 waitingBytes -= response.length;
+                if (end != null && responses.isEmpty()) {
+                    // The caller may hold this response back, and would then not ask for the call's end again.
+                    onReady.run();
+                }
             }
             if (account != null) {
                 settle(account, response);

@@ -145,6 +145,18 @@ class TransportTest {
     }
 
     @Test
+    void theEndIsSignaledAgainAfterTheLastResponse() {
+        UpstreamStream stream = new UpstreamStream(endpoints, ready::release);
+        stream.message(new byte[1]);
+        stream.ended(Status.UNAVAILABLE, false);
+        ready.drainPermits();
+
+        assertThat(stream.poll()).hasSize(1);
+
+        assertThat(ready.availablePermits()).isOne();
+    }
+
+    @Test
     void oneResponseMayExceedTheBudget() throws Exception {
         UpstreamStream stream = new UpstreamStream(endpoints, ready::release);
         WatchBudget budget = new WatchBudget(10_000);

@@ -37,10 +37,7 @@ final class WatchExchange extends PolledExchange<WatchRequest, WatchResponse> {
         if (stream == null || paused) {
             return null;
         }
-        if (requestsPaused && stream.acceptsRequests()) {
-            requestsPaused = false;
-            laterOnEventLoop(this::receiveNext);
-        }
+
         WatchResponse next = held;
         if (next != null) {
             held = null;
@@ -65,6 +62,14 @@ final class WatchExchange extends PolledExchange<WatchRequest, WatchResponse> {
             schedulePump();
         });
         return null;
+    }
+
+    @Override
+    protected void awakened() {
+        if (requestsPaused && stream != null && stream.acceptsRequests()) {
+            requestsPaused = false;
+            receiveNext();
+        }
     }
 
     @Override

@@ -34,6 +34,9 @@ public abstract class PolledExchange<I extends MessageLite, O extends MessageLit
     /** Returns the status to end the stream with, or null to continue. Called before and after each write. */
     protected abstract @Nullable Status ending();
 
+    /** Called on the event loop after {@link #schedulePump}, even if the transport is not writable. */
+    protected void awakened() {}
+
     /** Called after a response is passed to the transport. Responses in one write share its duration evenly. */
     protected void sent(O response, long nanos) {}
 
@@ -47,6 +50,7 @@ public abstract class PolledExchange<I extends MessageLite, O extends MessageLit
     private void pumpNow() {
         // Clear the flag first, so that a response that becomes ready meanwhile schedules another round.
         pumpScheduled.set(false);
+        awakened();
         pump();
     }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.garboard.conformance.harness.BusyServers;
+import io.garboard.conformance.harness.EncryptionFiles;
 import io.garboard.conformance.harness.EtcdClient;
 import io.garboard.conformance.harness.Insist;
 import io.garboard.conformance.harness.ServerKind;
@@ -18,6 +19,7 @@ import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -29,6 +31,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -123,6 +126,21 @@ class ProxyWatchMemoryTest {
     }
 
     @Test
+    void aLargeRevisionIsDecryptedWithoutASecondCopy(@TempDir Path directory) throws Exception {
+        EncryptionFiles encryption = new EncryptionFiles(directory);
+        encryption.configure(List.of(START.toStringUtf8()));
+        proxy.stop();
+        proxy.startWithoutWaiting(encryption.flag());
+        proxy.awaitReady();
+        List<ByteString> keys = put(connect(), 38, 1_000_000);
+        Watcher watcher = readers(1, keys.size()).get(0);
+
+        deleteAll();
+
+        assertThat(watcher.keys()).isEqualTo(keys);
+    }
+
+    @Test
     void revisionsThatTogetherExceedTheHeapArriveWholeOrNotAtAll() throws Exception {
         List<ByteString> keys = put(20, 1_000_000);
         List<Watcher> watchers = readers(8, keys.size());
@@ -195,11 +213,15 @@ class ProxyWatchMemoryTest {
     }
 
     private List<ByteString> put(int count, int valueBytes) {
+        return put(direct, count, valueBytes);
+    }
+
+    private static List<ByteString> put(EtcdClient client, int count, int valueBytes) {
         ByteString value = ByteString.copyFrom(new byte[valueBytes]);
         List<ByteString> keys = IntStream.range(100, 100 + count)
                 .mapToObj(i -> ByteString.copyFromUtf8("/s/" + i))
                 .toList();
-        keys.forEach(key -> Insist.on(() -> direct.kv()
+        keys.forEach(key -> Insist.on(() -> client.kv()
                 .put(PutRequest.newBuilder().setKey(key).setValue(value).build())));
         return keys;
     }
