@@ -44,6 +44,11 @@ final class Histories {
         unusedByHand = clusters;
     }
 
+    /** The operator has stopped all other machines and forces a new cluster, so exactly one more may appear. */
+    void forcedByOperator() {
+        unusedByHand = 1;
+    }
+
     /** Of a running member. */
     Id of(ManagedLife life) {
         life.member.membership().members().forEach(member -> memberIds.add(member.id()));

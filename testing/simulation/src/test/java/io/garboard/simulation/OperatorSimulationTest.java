@@ -157,6 +157,14 @@ class OperatorSimulationTest {
     }
 
     @Test
+    void theOnlyPeerOfASecondClusterContinuesByForce() {
+        OperatorSimulation simulation = new OperatorSimulation(1607, null);
+        simulation.run();
+
+        assertThat(simulation.counts).containsKeys("bootstraps behind a wrong CA", "followed: FORCE_NEW_CLUSTER");
+    }
+
+    @Test
     void aSeedRunsTheSameTwice() {
         assertThat(hashOf(3)).isEqualTo(hashOf(3));
     }

@@ -101,6 +101,7 @@ record Remedies(OperatorSimulation world, Terminal terminal) {
 
     boolean force(Setup survivor) {
         var unused = stop(world.except(survivor));
+        world.histories.forcedByOperator();
         survivor.forcesNewCluster = true;
         world.admin.restart(survivor);
         return true;
