@@ -92,7 +92,7 @@ final class EncryptedWatch implements WatchService {
                 }
                 pending = new Decryption(next);
             }
-            return finish(pending);
+            return pending.awaitsTimer ? null : finish(pending);
         }
 
         /**
@@ -130,7 +130,11 @@ final class EncryptedWatch implements WatchService {
             } catch (UnusableValueException e) {
                 if (now.isTransient(e) && decryption.waits < WAITS_MAX) {
                     pending = decryption;
-                    rules.retryLater(decryption.waits++, onReady);
+                    decryption.awaitsTimer = true;
+                    rules.retryLater(decryption.waits++, () -> {
+                        decryption.awaitsTimer = false;
+                        onReady.run();
+                    });
                     return null;
                 }
                 return cancelWatcher(decryption.withoutEvents, e);
@@ -153,6 +157,7 @@ final class EncryptedWatch implements WatchService {
     private static final class Decryption {
         final WatchResponse withoutEvents;
         int waits;
+        volatile boolean awaitsTimer;
         private final List<ByteString> events;
         private int nextIndex;
 
