@@ -98,7 +98,7 @@ class RoutineMaintenanceTest {
                             "--cacert=" + directory.resolve("ca.crt"),
                             "--cert=" + directory.resolve("tls.crt"),
                             "--key=" + directory.resolve("tls.key"))));
-            steps.add(new Step("defrag", watched -> succeed(cluster.etcdctl(), "defrag")));
+            steps.add(new Step("defrag", watched -> defragment(cluster)));
             // Through each member, since only one of them writes the backups.
             for (ServerProcess member : cluster.members()) {
                 steps.add(new Step("a compaction through " + member.name(), watched -> {
@@ -149,7 +149,15 @@ class RoutineMaintenanceTest {
     void restartsOfFollowersFailNoRequestOnEtcd() throws Exception {
         try (ClusterProcesses cluster =
                 ClusterProcesses.launchWithHttpsBeside(Collections.nCopies(3, ServerKind.ETCD), flags())) {
-            run(restarts(cluster.followers()), cluster.members(), cluster::logTails);
+            List<Step> steps = new ArrayList<>();
+            for (ServerProcess follower : cluster.followers()) {
+                steps.add(new Step("the restart of " + follower.name(), watched -> {
+                    // Beside a frozen client, etcd may close its connections and then never exit.
+                    follower.stopOrKill(Duration.ofMinutes(1));
+                    follower.start();
+                }));
+            }
+            run(steps, cluster.members(), cluster::logTails);
         }
     }
 
@@ -162,6 +170,23 @@ class RoutineMaintenanceTest {
             }));
         }
         return steps;
+    }
+
+    /** Repeats only what SQLite has refused because of a long read, such as a full backup on a busy machine. */
+    private static void defragment(ClusterProcesses cluster) {
+        for (ServerProcess member : cluster.members()) {
+            Await.until(PATIENCE, member::logTail, () -> {
+                int logged = member.log().length();
+                Etcdctl.Result result = new Etcdctl(member.endpoint()).run("defrag");
+                if (result.exitCode() != 0) {
+                    System.out.println("defrag of " + member.name() + " was refused");
+                    assertThat(result.err()).contains("too many requests");
+                    Await.until(
+                            PATIENCE, member::logTail, () -> member.log().indexOf("holds the old pages", logged) >= 0);
+                }
+                return result.exitCode() == 0;
+            });
+        }
     }
 
     private static void succeed(Etcdctl etcdctl, String... arguments) throws Exception {

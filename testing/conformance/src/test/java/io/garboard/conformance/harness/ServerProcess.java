@@ -305,6 +305,13 @@ public final class ServerProcess implements AutoCloseable {
         end(running()::destroy);
     }
 
+    /** SIGTERM, and SIGKILL after the grace period, as the kubelet does. */
+    public void stopOrKill(Duration grace) throws InterruptedException {
+        running().destroy();
+        running().waitFor(grace.toMillis(), TimeUnit.MILLISECONDS);
+        end(running()::destroyForcibly);
+    }
+
     /** SIGTERM; {@link #awaitEnd} waits for the end. */
     public void stopWithoutWaiting() {
         running().destroy();
