@@ -112,6 +112,34 @@ final class DrainTest {
         }
     }
 
+    /** Patroni demotes PostgreSQL if this call fails. Stream 1 keeps the member from stopping. */
+    @Test
+    void aStoppingMemberRenewsALeaseForAJsonClient() throws Exception {
+        try (RunningProxy proxy = new RunningProxy();
+                RawHttp1 json = new RawHttp1(proxy.url().port());
+                RawHttp1 watch = new RawHttp1(proxy.url().port());
+                RawHttp2 client = new RawHttp2(proxy.url().port())) {
+            watch.send(
+                    "POST /v3/watch HTTP/1.1\r\nHost: a\r\nContent-Length: 33\r\n\r\n{\"create_request\":{\"key\":\"aw==\"}}");
+            assertThat(watch.readStatus()).isEqualTo("200");
+            client.call(1, "/etcdserverpb.KV/Put");
+            client.ping();
+            client.flush();
+            client.readUntil(RawHttp2.PING);
+
+            FutureTask<Boolean> stopped = stop(proxy);
+            while (!watch.readLine().contains("server stopped")) {
+                // The watch's end shows that long-lived streams are being ended.
+            }
+
+            json.send("POST /v3/lease/keepalive HTTP/1.1\r\nHost: a\r\nContent-Length: 8\r\n\r\n{\"ID\":7}");
+            assertThat(json.readStatus()).isEqualTo("200");
+            client.message(1, PUT.toByteArray(), true);
+            client.flush();
+            assertThat(stopped.get(90, SECONDS)).isTrue();
+        }
+    }
+
     private static FutureTask<Boolean> stop(RunningProxy proxy) {
         FutureTask<Boolean> stopped = new FutureTask<>(() -> {
             boolean drained = proxy.server.shutDown(60_000);

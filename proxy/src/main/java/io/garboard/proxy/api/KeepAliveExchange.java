@@ -32,6 +32,12 @@ final class KeepAliveExchange extends StreamExchange<LeaseKeepAliveRequest, Leas
         return shouldFailOverForLeader();
     }
 
+    /** JSON clients renew with one POST, and Patroni gives up its lock if that returns an error. */
+    @Override
+    protected boolean isFinite() {
+        return hasFixedLength();
+    }
+
     @Override
     protected void received(LeaseKeepAliveRequest request) {
         renewing = true;

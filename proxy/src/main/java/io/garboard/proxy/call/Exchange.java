@@ -51,6 +51,11 @@ public abstract class Exchange<I extends MessageLite, O extends MessageLite> {
 
         ClientConnection connection();
 
+        /** Whether the client has declared its request's length, and so cannot keep the stream open. Thread-safe. */
+        default boolean hasFixedLength() {
+            return false;
+        }
+
         /** Asks for one more request, which is delivered to {@link #received}. */
         void receiveNext();
 
@@ -217,6 +222,10 @@ public abstract class Exchange<I extends MessageLite, O extends MessageLite> {
         }
         metrics.start();
         return true;
+    }
+
+    protected final boolean hasFixedLength() {
+        return transport.hasFixedLength();
     }
 
     protected final boolean suggestsFailover() {

@@ -56,6 +56,11 @@ final class JsonCall<I extends Message, O extends MessageLite> extends HttpCall<
     }
 
     @Override
+    public boolean hasFixedLength() {
+        return start.stream().header("content-length") != null;
+    }
+
+    @Override
     protected boolean takeNext() {
         ByteBuf value = values.next();
         if (value != null) {
