@@ -51,7 +51,7 @@ public abstract class Exchange<I extends MessageLite, O extends MessageLite> {
 
         ClientConnection connection();
 
-        /** Whether the client has declared its request's length, and so cannot keep the stream open. Thread-safe. */
+        /** Whether the client has declared its request's length. Thread-safe. */
         default boolean hasFixedLength() {
             return false;
         }

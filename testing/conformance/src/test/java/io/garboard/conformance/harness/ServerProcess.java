@@ -308,7 +308,9 @@ public final class ServerProcess implements AutoCloseable {
     /** SIGTERM, and SIGKILL after the grace period, as the kubelet does. */
     public void stopOrKill(Duration grace) throws InterruptedException {
         running().destroy();
-        running().waitFor(grace.toMillis(), TimeUnit.MILLISECONDS);
+        if (!running().waitFor(grace.toMillis(), TimeUnit.MILLISECONDS)) {
+            System.out.println(name() + " is killed, since it has not stopped within " + grace);
+        }
         end(running()::destroyForcibly);
     }
 
