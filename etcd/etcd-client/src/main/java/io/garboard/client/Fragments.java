@@ -6,7 +6,7 @@ import io.garboard.client.PartialRevision.DroppedException;
 import io.garboard.etcd.mvcc.Event;
 import io.garboard.etcd.rpc.WatchCreateRequest;
 import io.garboard.etcd.wire.WatchResponse;
-import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -25,8 +25,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class Fragments {
 
-    /** The {@code fragment} flag of each create request that has no response yet, oldest first. */
-    private final List<Boolean> pendingFragmentFlags = new ArrayList<>();
+    /** The {@code fragment} flag of each create request, oldest first. Millions may be waiting for a response. */
+    private BitSet fragmentFlags = new BitSet();
+
+    private int requested;
+    private int confirmed;
 
     /** The ids of the watchers that asked for fragments, and so receive them unchanged. */
     private final Set<Long> passThroughIds = new HashSet<>();
@@ -47,11 +50,17 @@ final class Fragments {
     }
 
     synchronized void created(WatchCreateRequest request) {
-        pendingFragmentFlags.add(request.getFragment());
+        fragmentFlags.set(requested++, request.getFragment());
     }
 
     private synchronized boolean nextFragmentFlag() {
-        return !pendingFragmentFlags.isEmpty() && pendingFragmentFlags.remove(0);
+        boolean fragment = confirmed < requested && fragmentFlags.get(confirmed++);
+        if (confirmed > requested / 2) {
+            fragmentFlags = fragmentFlags.get(confirmed, requested);
+            requested -= confirmed;
+            confirmed = 0;
+        }
+        return fragment;
     }
 
     /** Returns the response to send to the client, or null if all its events must wait for the next fragment. */

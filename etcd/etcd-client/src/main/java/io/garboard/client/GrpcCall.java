@@ -80,8 +80,10 @@ final class GrpcCall extends ClientCall.Listener<byte[]> implements UpstreamCall
 
     private void reportWritten() {
         if (!unwritten.isEmpty() && call.isReady()) {
-            unwritten.forEach(Runnable::run);
+            // A callback may send further requests.
+            List<Runnable> callbacks = List.copyOf(unwritten);
             unwritten.clear();
+            callbacks.forEach(Runnable::run);
         }
     }
 

@@ -2,11 +2,11 @@ package io.garboard.client;
 
 import static io.garboard.client.UpstreamConnection.WATCH_WINDOW_BYTES;
 
+import com.google.protobuf.MessageLite;
 import io.garboard.client.UpstreamConnection.Opening;
 import io.garboard.core.service.Caller;
 import io.grpc.Status;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Queue;
@@ -22,14 +22,15 @@ final class UpstreamStream implements UpstreamCall.Listener {
     /** The size of queued responses at which reading pauses. A single response may exceed it. */
     private static final int WAITING_BYTES = 256 << 10;
 
-    /** The estimated heap that an unsent request uses besides its encoded size. */
-    private static final int REQUEST_OVERHEAD_BYTES = 512;
-
     private final UpstreamEndpoints endpoints;
     private final Runnable onReady;
     private final Queue<byte[]> responses = new ArrayDeque<>();
-    /** Requests that wait for the call to open. */
-    private final List<Opening> early = new ArrayList<>();
+    /** The requests after the first one; null until that one is sent. */
+    private @Nullable QueuedRequests queued;
+
+    // These two are confined to the call's event loop.
+    private int unwrittenRequests;
+    private boolean writing;
 
     /** This stream's share of the watch memory budget; null unless it is a client's watch stream. */
     private WatchBudget.@Nullable Account account;
@@ -42,10 +43,9 @@ final class UpstreamStream implements UpstreamCall.Listener {
     /** Whether the last poll found nothing. */
     private boolean drained;
 
-    private int unsentRequests;
+    private long unsentBytes;
     private boolean requestsPaused;
     private long waitingBytes;
-    private boolean begun;
     private boolean closed;
     private boolean paused;
     private boolean unseen;
@@ -85,69 +85,86 @@ final class UpstreamStream implements UpstreamCall.Listener {
     }
 
     synchronized boolean acceptsRequests() {
-        requestsPaused = account != null && unsentRequests > 0 && !account.hasRoom();
+        requestsPaused = account != null && unsentBytes > 0 && !account.hasRoom();
         return !requestsPaused;
     }
 
     /** Sends a request. The first one starts the call. */
     void send(Opening request) {
+        boolean first;
         UpstreamCall current;
         synchronized (this) {
             if (closed) {
                 return;
             }
-            if (begun) {
-                unsentRequests++;
-                charge(costBytes(request));
-            }
-            if (begun && call == null) {
-                early.add(request);
-                return;
+            first = queued == null;
+            if (queued == null) {
+                queued = new QueuedRequests(request.request().getParserForType());
+            } else {
+                queued.add(request.request());
+                addUnsent(QueuedRequests.sizeBytes(request.request()));
             }
             current = call;
-            begun = true;
         }
-        if (current == null) {
+        if (first) {
             endpoints.call(request, this, this::opened);
-        } else {
-            current.execute(() -> forward(current, request));
+        } else if (current != null) {
+            current.execute(() -> writeQueued(current));
         }
     }
 
     private void opened(UpstreamCall opened) {
-        List<Opening> requests;
         boolean unwanted;
         synchronized (this) {
             call = opened;
             unwanted = closed;
-            requests = List.copyOf(early);
-            early.clear();
         }
         if (unwanted) {
             opened.cancel();
         }
-        requests.forEach(request -> forward(opened, request));
+        writeQueued(opened);
     }
 
-    private void forward(UpstreamCall target, Opening request) {
-        long bytes = costBytes(request);
-        target.send(request.request(), () -> written(bytes));
+    /** Passes the queued requests to the call, a few at a time, as it writes them. Runs on the call's event loop. */
+    private void writeQueued(UpstreamCall target) {
+        // A write may complete inline, and recursion would then overflow the stack.
+        if (writing) {
+            return;
+        }
+        writing = true;
+        try {
+            for (List<MessageLite> next = nextRequests(); !next.isEmpty(); next = nextRequests()) {
+                unwrittenRequests = next.size();
+                for (MessageLite request : next) {
+                    int bytes = QueuedRequests.sizeBytes(request);
+                    target.send(request, () -> written(target, bytes));
+                }
+            }
+        } finally {
+            writing = false;
+        }
     }
 
-    private void written(long bytes) {
+    private synchronized List<MessageLite> nextRequests() {
+        return unwrittenRequests > 0 || queued == null || queued.isEmpty() ? List.of() : queued.removeSome();
+    }
+
+    private void written(UpstreamCall target, int bytes) {
         boolean resume;
         synchronized (this) {
-            charge(-bytes);
-            unsentRequests--;
-            resume = requestsPaused && unsentRequests == 0;
+            addUnsent(-bytes);
+            resume = requestsPaused && unsentBytes == 0;
         }
+        unwrittenRequests--;
+        writeQueued(target);
         if (resume) {
             onReady.run();
         }
     }
 
-    private static long costBytes(Opening request) {
-        return REQUEST_OVERHEAD_BYTES + (long) request.request().getSerializedSize();
+    private void addUnsent(int changeBytes) {
+        unsentBytes += changeBytes;
+        charge(changeBytes);
     }
 
     @Override
@@ -267,7 +284,9 @@ final class UpstreamStream implements UpstreamCall.Listener {
         synchronized (this) {
             closed = true;
             responses.clear();
-            early.clear();
+            if (queued != null) {
+                queued.clear();
+            }
             if (account != null) {
                 account.close();
             }

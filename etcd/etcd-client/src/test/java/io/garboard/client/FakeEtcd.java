@@ -26,7 +26,7 @@ final class FakeEtcd implements AutoCloseable {
         throw new IOException("no TLS for " + host);
     };
 
-    record Call(ServerCall<Empty, Message> call, Metadata headers) {
+    record Call(ServerCall<Empty, Message> call, Metadata headers, BlockingQueue<Empty> requests) {
         void answer(Message response) {
             call.sendHeaders(new Metadata());
             call.sendMessage(response);
@@ -59,16 +59,24 @@ final class FakeEtcd implements AutoCloseable {
                                         .setFullMethodName(name)
                                         .setType(MethodDescriptor.MethodType.BIDI_STREAMING)
                                         .build(),
-                                (call, headers) -> {
-                                    call.request(Integer.MAX_VALUE);
-                                    calls.add(new Call(call, headers));
-                                    return new ServerCall.Listener<>() {};
-                                });
+                                FakeEtcd.this::accept);
                     }
                 })
                 .build()
                 .start();
         url = ListenUrl.parse("http://localhost:" + server.getPort());
+    }
+
+    private ServerCall.Listener<Empty> accept(ServerCall<Empty, Message> call, Metadata headers) {
+        BlockingQueue<Empty> requests = new LinkedBlockingQueue<>();
+        call.request(Integer.MAX_VALUE);
+        calls.add(new Call(call, headers, requests));
+        return new ServerCall.Listener<>() {
+            @Override
+            public void onMessage(Empty request) {
+                requests.add(request);
+            }
+        };
     }
 
     @Override

@@ -7,8 +7,10 @@ import io.garboard.etcd.mvcc.Event;
 import io.garboard.etcd.mvcc.KeyValue;
 import io.garboard.etcd.rpc.WatchCreateRequest;
 import io.garboard.etcd.wire.WatchResponse;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Queue;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -42,6 +44,32 @@ final class FragmentsTest {
         }
         assertThat(received).isEqualTo(sent);
         assertThat(fragments.budgetedBytes()).isZero();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2, 3})
+    void eachWatcherGetsTheFragmentFlagOfItsOwnRequest(int number) throws Exception {
+        long seed = Long.getLong("seed", number);
+        SplittableRandom random = new SplittableRandom(seed);
+        Fragments fragments = new Fragments(false, bytes -> true);
+        Queue<Boolean> unconfirmed = new ArrayDeque<>();
+        for (long id = 0; id < 5_000; id++) {
+            while (unconfirmed.isEmpty() || random.nextBoolean()) {
+                boolean flag = random.nextBoolean();
+                unconfirmed.add(flag);
+                fragments.created(
+                        WatchCreateRequest.newBuilder().setFragment(flag).build());
+            }
+            fragments.next(response().setWatchId(id).setCreated(true).build());
+
+            WatchResponse passed = fragments.next(response()
+                    .setWatchId(id)
+                    .setFragment(true)
+                    .addEvents(event(2))
+                    .build());
+
+            assertThat(passed != null).as("replay with -Dseed=%d", seed).isEqualTo(unconfirmed.remove());
+        }
     }
 
     private static void take(@Nullable WatchResponse response, List<Long> received) throws Exception {

@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -172,6 +173,29 @@ class TransportTest {
     }
 
     @Test
+    void requestsOfAllSizesArriveInOrderAndFreeTheirBudget() throws Exception {
+        UpstreamStream stream = new UpstreamStream(endpoints, ready::release);
+        WatchBudget budget = new WatchBudget(100_000_000);
+        stream.chargeTo(budget, new Caller("", "client", Set.of()));
+        var method = EtcdMethod.descriptor("test/Call", MethodDescriptor.MethodType.BIDI_STREAMING);
+        List<StringValue> requests = IntStream.range(0, 20_000)
+                .mapToObj(i -> StringValue.of(Integer.toString(i).repeat(i % 1_000 == 1 ? 20_000 : i % 7)))
+                .toList();
+
+        requests.forEach(request -> stream.send(new Opening(method, null, false, Long.MAX_VALUE, request, false)));
+
+        FakeEtcd.Call call = first.calls.take();
+        for (StringValue request : requests) {
+            assertThat(StringValue.parseFrom(call.requests().take().toByteString()))
+                    .isEqualTo(request);
+        }
+        // The last write's callback may run after its request has arrived.
+        while (!budget.hasRoom(50_000_000)) {
+            loop.submit(() -> {}).get();
+        }
+    }
+
+    @Test
     void unsentRequestsBeyondTheBudgetEndTheStream() throws Exception {
         UpstreamStream stream = new UpstreamStream(endpoints, ready::release);
         stream.chargeTo(new WatchBudget(10_000), new Caller("", "client", Set.of()));
@@ -179,7 +203,7 @@ class TransportTest {
 
         // Nothing is written while the event loop is busy.
         loop.execute(() -> {
-            for (int i = 0; i < 100; i++) {
+            for (int i = 0; i < 2_000; i++) {
                 stream.send(new Opening(method, null, false, Long.MAX_VALUE, StringValue.of("request"), false));
             }
         });
