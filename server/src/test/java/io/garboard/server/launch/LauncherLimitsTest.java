@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Map;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
@@ -53,6 +54,13 @@ class LauncherLimitsTest {
                 .doesNotContain("IHOP", "InitiatingHeapOccupancyPercent");
     }
 
+    @Test
+    void aProxyKeepsSoftReferencesWhileTheHeapHasRoom(@TempDir Path root) throws Exception {
+        String options = launch(root, "0::/", "memory.max", "268435456", "", "proxy");
+        assertThat(Duration.ofMillis(number(options, "SoftRefLRUPolicyMSPerMB")))
+                .isGreaterThan(Duration.ofDays(1));
+    }
+
     private static int number(String options, String name) {
         return Pattern.compile("-XX:" + name + "=(\\d+)")
                 .matcher(options)
@@ -72,6 +80,11 @@ class LauncherLimitsTest {
     }
 
     private static String launch(Path root, String cgroup, String file, String limit, String options) throws Exception {
+        return launch(root, cgroup, file, limit, options, "server");
+    }
+
+    private static String launch(Path root, String cgroup, String file, String limit, String options, String command)
+            throws Exception {
         String launcher = Files.readString(Path.of("../bin/garboard"))
                 .replace("/proc/", root + "/proc/")
                 .replace("/sys/fs/", root + "/")
@@ -100,7 +113,7 @@ class LauncherLimitsTest {
             Files.createDirectories(path.getParent());
             Files.writeString(path, entry.getValue() + "\n").toFile().setExecutable(true);
         }
-        ProcessBuilder start = new ProcessBuilder("sh", root + "/bin/garboard", "server").redirectErrorStream(true);
+        ProcessBuilder start = new ProcessBuilder("sh", root + "/bin/garboard", command).redirectErrorStream(true);
         start.environment().remove("GARBOARD_JAVA_HOME");
         start.environment().put("GARBOARD_JAVA_OPTS", options);
         return new String(start.start().getInputStream().readAllBytes(), UTF_8);
