@@ -1,28 +1,25 @@
 package io.garboard.encryption.member;
 
-import com.google.protobuf.ByteString;
-import com.google.protobuf.CodedInputStream;
-import com.google.protobuf.CodedOutputStream;
-import com.google.protobuf.UnsafeByteOperations;
-import io.garboard.core.row.KeyValueRow;
+import io.garboard.core.error.EtcdError;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.WatchService;
 import io.garboard.core.service.WatchStream;
 import io.garboard.encryption.member.EncryptionRules.UnusableValueException;
 import io.garboard.etcd.rpc.WatchCreateRequest;
 import io.garboard.etcd.wire.WatchResponse;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** A watch service decorator that decrypts each watcher's events as they are sent. It caches no plaintext. */
 final class EncryptedWatch implements WatchService {
+
+    private static final Logger LOG = LoggerFactory.getLogger(EncryptedWatch.class);
 
     private final WatchService inner;
     private final EncryptionRules.Source rules;
@@ -39,8 +36,10 @@ final class EncryptedWatch implements WatchService {
 
     /**
      * Decrypts the events of one client's watch stream, provided that one of its watchers covers secret keys. If an
-     * event cannot be decrypted, its watcher is cancelled with the reason, so that no event is silently lost. Only one
-     * thread at a time may call {@link #poll} and {@link #close}.
+     * event cannot be decrypted, its watcher is cancelled with the reason, so that no event is silently lost. If a
+     * response does not fit into the heap, the stream ends: etcd's Go client hides a cancellation's reason, and its
+     * user would watch the same revision again. Only one thread at a time may call {@link #poll}, {@link #ended} and
+     * {@link #close}.
      */
     private final class Stream extends ForwardingWatchStream {
 
@@ -55,7 +54,10 @@ final class EncryptedWatch implements WatchService {
         private final Runnable onReady;
         private final List<WatchCreateRequest> created = new CopyOnWriteArrayList<>();
         private final Set<Long> canceled = new HashSet<>();
-        private @Nullable Decryption pending;
+        private @Nullable ResponseDecryption pending;
+        private boolean outOfHeap;
+        private int waits;
+        private volatile boolean awaitsTimer;
         private @Nullable EncryptionRules checkedWith;
         private int checkedCount;
         private boolean touched;
@@ -79,6 +81,9 @@ final class EncryptedWatch implements WatchService {
 
         @Override
         public @Nullable WatchResponse poll() {
+            if (outOfHeap) {
+                return null;
+            }
             while (pending == null) {
                 WatchResponse next = stream.poll();
                 if (next == null) {
@@ -90,9 +95,15 @@ final class EncryptedWatch implements WatchService {
                 if (next.getEventsCount() == 0 || !touchesSecrets()) {
                     return next;
                 }
-                pending = new Decryption(next);
+                pending = new ResponseDecryption(next);
+                waits = 0;
             }
-            return pending.awaitsTimer ? null : finish(pending);
+            return awaitsTimer ? null : finish(pending);
+        }
+
+        @Override
+        public @Nullable EtcdError ended() {
+            return outOfHeap ? EtcdError.ANSWER_TOO_LARGE : stream.ended();
         }
 
         /**
@@ -122,17 +133,23 @@ final class EncryptedWatch implements WatchService {
             return touched;
         }
 
-        private @Nullable WatchResponse finish(Decryption decryption) {
+        private @Nullable WatchResponse finish(ResponseDecryption decryption) {
             EncryptionRules now = rules.current();
             pending = null;
             try {
                 return decryption.resume(now);
             } catch (UnusableValueException e) {
-                if (now.isTransient(e) && decryption.waits < WAITS_MAX) {
+                if (e.error() == EtcdError.ANSWER_TOO_LARGE) {
+                    LOG.warn("ended a watch stream: {}. Raise the memory limit", e.getMessage());
+                    outOfHeap = true;
+                    onReady.run();
+                    return null;
+                }
+                if (now.isTransient(e) && waits < WAITS_MAX) {
                     pending = decryption;
-                    decryption.awaitsTimer = true;
-                    rules.retryLater(decryption.waits++, () -> {
-                        decryption.awaitsTimer = false;
+                    awaitsTimer = true;
+                    rules.retryLater(waits++, () -> {
+                        awaitsTimer = false;
                         onReady.run();
                     });
                     return null;
@@ -150,84 +167,6 @@ final class EncryptedWatch implements WatchService {
                     .setCanceled(true)
                     .setCancelReason(String.valueOf(failure.getMessage()))
                     .build();
-        }
-    }
-
-    /** Replaces a response's events one by one, so that a large revision is not in the heap twice. */
-    private static final class Decryption {
-        final WatchResponse withoutEvents;
-        int waits;
-        volatile boolean awaitsTimer;
-        private final List<ByteString> events;
-        private int nextIndex;
-
-        Decryption(WatchResponse response) {
-            withoutEvents = response.toBuilder().clearEvents().build();
-            events = new ArrayList<>(response.getEventsList());
-        }
-
-        WatchResponse resume(EncryptionRules rules) throws UnusableValueException {
-            for (; nextIndex < events.size(); nextIndex++) {
-                events.set(nextIndex, EventDecryptor.decrypt(events.get(nextIndex), rules));
-            }
-            return withoutEvents.toBuilder().addAllEvents(events).build();
-        }
-    }
-
-    /** Decrypts encoded {@code mvccpb.Event}s ({@code type} = 1, {@code kv} = 2, {@code prev_kv} = 3). */
-    private static final class EventDecryptor {
-
-        private static final int TYPE_TAG = 0x08;
-        private static final int KV_TAG = 0x12;
-        private static final int PREV_KV_TAG = 0x1a;
-
-        /** Returns the decrypted event, or the same instance if it has no encrypted value. */
-        @SuppressWarnings("ReferenceEquality") // identity shows that nothing was decrypted
-        static ByteString decrypt(ByteString event, EncryptionRules rules) throws UnusableValueException {
-            KeyValueRow view = new KeyValueRow();
-            int type = 0;
-            ByteString row = null;
-            ByteString previous = null;
-            CodedInputStream in = event.newCodedInput();
-            in.enableAliasing(true);
-            try {
-                for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
-                    switch (tag) {
-                        case TYPE_TAG -> type = in.readEnum();
-                        case KV_TAG -> row = in.readBytes();
-                        case PREV_KV_TAG -> previous = in.readBytes();
-                        default -> in.skipField(tag);
-                    }
-                }
-            } catch (IOException e) {
-                throw new UncheckedIOException("an event is malformed", e);
-            }
-            // Skip the row of a DELETE event: its empty value would be rejected as unencrypted.
-            ByteString plainRow = row == null || type != 0 ? row : EncryptedKv.decrypt(row, view, rules);
-            ByteString plainPrevious = previous == null ? null : EncryptedKv.decrypt(previous, view, rules);
-            return plainRow == row && plainPrevious == previous ? event : encode(type, plainRow, plainPrevious);
-        }
-
-        private static ByteString encode(int type, @Nullable ByteString row, @Nullable ByteString previous) {
-            int size = (type == 0 ? 0 : CodedOutputStream.computeEnumSize(1, type))
-                    + (row == null ? 0 : CodedOutputStream.computeBytesSize(2, row))
-                    + (previous == null ? 0 : CodedOutputStream.computeBytesSize(3, previous));
-            byte[] bytes = new byte[size];
-            try {
-                CodedOutputStream out = CodedOutputStream.newInstance(bytes);
-                if (type != 0) {
-                    out.writeEnum(1, type);
-                }
-                if (row != null) {
-                    out.writeBytes(2, row);
-                }
-                if (previous != null) {
-                    out.writeBytes(3, previous);
-                }
-            } catch (IOException e) {
-                throw new UncheckedIOException("writing to an array cannot fail", e);
-            }
-            return UnsafeByteOperations.unsafeWrap(bytes);
         }
     }
 }

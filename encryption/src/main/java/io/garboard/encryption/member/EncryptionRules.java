@@ -61,7 +61,7 @@ final class EncryptionRules {
             this.error = error;
         }
 
-        /** Returns KEYS_UNAVAILABLE, which may be transient, or VALUE_UNREADABLE, which is not worth a retry. */
+        /** Returns the error for the client. Only KEYS_UNAVAILABLE may be transient. */
         EtcdError error() {
             return error;
         }

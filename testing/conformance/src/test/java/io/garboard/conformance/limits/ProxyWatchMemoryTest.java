@@ -24,6 +24,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -127,17 +128,32 @@ class ProxyWatchMemoryTest {
 
     @Test
     void aLargeRevisionIsDecryptedWithoutASecondCopy(@TempDir Path directory) throws Exception {
-        EncryptionFiles encryption = new EncryptionFiles(directory);
-        encryption.configure(List.of(START.toStringUtf8()));
-        proxy.stop();
-        proxy.startWithoutWaiting(encryption.flag());
-        proxy.awaitReady();
+        encrypt(directory);
         List<ByteString> keys = put(connect(), 38, 1_000_000);
         Watcher watcher = readers(1, keys.size()).get(0);
 
         deleteAll();
 
         assertThat(watcher.keys()).isEqualTo(keys);
+    }
+
+    /** The sizes span those that fit only while they are encrypted, wherever this JVM's own needs put them. */
+    @Test
+    void aRevisionThatLeavesNoRoomToDecryptItEndsOnlyItsStream(@TempDir Path directory) throws Exception {
+        encrypt(directory);
+        EtcdClient writer = connect();
+        for (int megabytes = 42; megabytes <= 56; megabytes += 2) {
+            List<ByteString> keys = put(writer, megabytes, 1_000_000);
+            Watcher watcher = readers(1, keys.size()).get(0);
+
+            deleteAll();
+
+            Status end = watcher.outcome.get(3, TimeUnit.MINUTES);
+            assertThat(end.getCode()).as(proxy::logTail).isIn(Status.Code.OK, Status.Code.RESOURCE_EXHAUSTED);
+            assertThat(watcher.keys).isEqualTo(end.isOk() ? keys : List.of());
+            watcher.call.cancel("done", null);
+        }
+        assertThat(proxy.log()).contains("the heap has no room to decrypt");
     }
 
     @Test
@@ -157,12 +173,32 @@ class ProxyWatchMemoryTest {
     }
 
     @Test
+    void aClientMaySendAllItsRequestsBeforeItReads() throws Exception {
+        Watcher watcher = new Watcher(connect(), 1).awaitCreated();
+        WatchRequest request = WatchRequest.newBuilder()
+                .setCreateRequest(WatchCreateRequest.newBuilder().setKey(END))
+                .build();
+
+        for (int i = 0; i < 200_000; i++) {
+            while (!watcher.call.isReady()) {
+                assertThat(watcher.writable.tryAcquire(3, TimeUnit.MINUTES))
+                        .as("sent %d requests", i)
+                        .isTrue();
+            }
+            watcher.call.sendMessage(request);
+        }
+
+        assertThat(watcher.outcome).isNotDone();
+    }
+
+    @Test
     void requestsBeyondTheBudgetWaitInTheClient() throws Exception {
         List<ByteString> keys = put(1, 1);
         Watcher watcher = new Watcher(connect(), 1).awaitCreated();
 
         // etcd stops reading requests while its responses to these are unread.
-        WatchCreateRequest.Builder create = WatchCreateRequest.newBuilder().setKey(END);
+        WatchCreateRequest.Builder create =
+                WatchCreateRequest.newBuilder().setKey(END.concat(ByteString.copyFrom(new byte[300])));
         for (int i = 0; i < 100_000; i++) {
             watcher.call.sendMessage(
                     WatchRequest.newBuilder().setCreateRequest(create).build());
@@ -187,6 +223,14 @@ class ProxyWatchMemoryTest {
         for (Watcher watcher : watchers) {
             assertThat(watcher.keys()).isEqualTo(keys);
         }
+    }
+
+    private void encrypt(Path directory) throws Exception {
+        EncryptionFiles encryption = new EncryptionFiles(directory);
+        encryption.configure(List.of(START.toStringUtf8()));
+        proxy.stop();
+        proxy.startWithoutWaiting(encryption.flag());
+        proxy.awaitReady();
     }
 
     private List<Watcher> readers(int streams, int events) throws Exception {
@@ -232,6 +276,7 @@ class ProxyWatchMemoryTest {
         private final int expected;
         private final Metadata headers = new Metadata();
         private final List<ByteString> keys = new ArrayList<>();
+        private final Semaphore writable = new Semaphore(0);
         private final CompletableFuture<Boolean> created = new CompletableFuture<>();
         private final CompletableFuture<Status> outcome = new CompletableFuture<>();
 
@@ -282,6 +327,11 @@ class ProxyWatchMemoryTest {
             if (keys.size() >= expected) {
                 outcome.complete(Status.OK);
             }
+        }
+
+        @Override
+        public void onReady() {
+            writable.release();
         }
 
         @Override
