@@ -98,7 +98,7 @@ class RoutineMaintenanceTest {
                             "--cacert=" + directory.resolve("ca.crt"),
                             "--cert=" + directory.resolve("tls.crt"),
                             "--key=" + directory.resolve("tls.key"))));
-            steps.add(new Step("defrag", watched -> succeed(cluster.etcdctl(), "defrag")));
+            steps.add(new Step("defrag", watched -> defragment(cluster)));
             // Through each member, since only one of them writes the backups.
             for (ServerProcess member : cluster.members()) {
                 steps.add(new Step("a compaction through " + member.name(), watched -> {
@@ -170,6 +170,23 @@ class RoutineMaintenanceTest {
             }));
         }
         return steps;
+    }
+
+    /** Repeats only what SQLite has refused because of a long read, such as a full backup on a busy machine. */
+    private static void defragment(ClusterProcesses cluster) {
+        for (ServerProcess member : cluster.members()) {
+            Await.until(PATIENCE, member::logTail, () -> {
+                int logged = member.log().length();
+                Etcdctl.Result result = new Etcdctl(member.endpoint()).run("defrag");
+                if (result.exitCode() != 0) {
+                    System.out.println("defrag of " + member.name() + " was refused");
+                    assertThat(result.err()).contains("too many requests");
+                    Await.until(
+                            PATIENCE, member::logTail, () -> member.log().indexOf("holds the old pages", logged) >= 0);
+                }
+                return result.exitCode() == 0;
+            });
+        }
     }
 
     private static void succeed(Etcdctl etcdctl, String... arguments) throws Exception {
