@@ -408,7 +408,7 @@ final class MemberLife implements SimulatedThreads.Planner {
     }
 
     /** What a halt does in production: nothing comes after it. */
-    private static final class Halted extends Error {
+    static final class Halted extends Error {
         private static final long serialVersionUID = 1L;
 
         Halted(String reason, Throwable cause) {

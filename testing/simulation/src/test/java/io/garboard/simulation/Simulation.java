@@ -395,6 +395,8 @@ final class Simulation {
             died(member, false, "stops in order");
         } catch (SimulatedCrash e) {
             died(member, true, "crashed while it stopped");
+        } catch (MemberLife.Halted e) {
+            supervisor.halted(member, e.getMessage(), e.getCause());
         } catch (StorageException e) {
             died(member, false, "stops in order, but for its engine: " + e.getMessage());
         }

@@ -9,6 +9,11 @@ class SimulationTest {
     private static final int SEEDS = Boolean.getBoolean("thorough") ? 60 : 6;
 
     @Test
+    void aMemberHaltsIfItsDiskFailsWhileItStops() {
+        assertThat(Seeds.run(4424, 1, 0, 1, false, new Tally())).isEmpty();
+    }
+
+    @Test
     void invariantsHoldForEverySeed() {
         Tally tally = new Tally();
         assertThat(Seeds.run(Long.getLong("seed", 1), Integer.getInteger("seeds", SEEDS), 0, 2, false, tally))
