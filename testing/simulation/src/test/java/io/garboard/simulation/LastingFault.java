@@ -70,6 +70,9 @@ final class LastingFault {
         this.simulation = simulation;
         this.random = random;
         this.voters = simulation.voters();
+    }
+
+    private void drawFaults() {
         long sick = random.nextBoolean() ? simulation.leader(random) : simulation.anyMember(random);
         long second = voterOtherThan(sick);
         int mix = random.nextInt(10);
@@ -101,8 +104,21 @@ final class LastingFault {
 
     /** Breaks something, watches clients for a while, and leaves the mending to others. */
     static void live(Simulation simulation, SplittableRandom random) {
-        new LastingFault(simulation, random).live();
+        LastingFault lasting = new LastingFault(simulation, random);
+        lasting.drawFaults();
+        lasting.live();
         simulation.lastingFaults++;
+    }
+
+    /** Cuts the leader's link to one follower, and hangs the fsync of another. */
+    static void liveWithACutLinkAndAHungFsync(Simulation simulation, SplittableRandom random) {
+        LastingFault lasting = new LastingFault(simulation, random);
+        long leader = simulation.leader(random);
+        List<Long> followers =
+                lasting.voters.stream().filter(id -> id != leader).toList();
+        lasting.faults.add(new Fault(Kind.LINK_CUT, leader, followers.get(0)));
+        lasting.faults.add(new Fault(Kind.HUNG_FSYNC, followers.get(1), followers.get(1)));
+        lasting.live();
     }
 
     private void live() {

@@ -21,6 +21,7 @@ import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -78,10 +79,14 @@ final class Simulation {
 
     /** @param runNanos how long faults go on; 0: as the seed has it */
     Simulation(long seed, long runNanos, @Nullable PrintStream out) {
+        this(seed, drawn -> runNanos == 0 ? drawn : drawn.lasting(runNanos), out);
+    }
+
+    /** @param adjust changes or replaces the setting that the seed draws */
+    Simulation(long seed, UnaryOperator<Setting> adjust, @Nullable PrintStream out) {
         this.seed = seed;
         this.random = new SplittableRandom(seed);
-        Setting drawn = Setting.draw(random.split());
-        this.setting = runNanos == 0 ? drawn : drawn.lasting(runNanos);
+        this.setting = adjust.apply(Setting.draw(random.split()));
         this.trace = new Trace(schedule, out);
         this.network = new SimulatedNetwork(schedule, random.split(), this::deliver);
         this.transfers = new SimulatedTransfers(this, random.split());
@@ -166,6 +171,11 @@ final class Simulation {
     // ---- the course of a run ----
 
     void run() {
+        run(this::liveWithALastingFault);
+    }
+
+    /** @param lastingFault runs after the random faults, and before everything is repaired and checked */
+    void run(Runnable lastingFault) {
         trace.add(0, "seed", seed + " " + setting);
         mendNetworkQuality();
         members.values().forEach(this::start);
@@ -190,7 +200,7 @@ final class Simulation {
         operator.start();
         upgrade.start();
         runUntil(setting.nanos());
-        liveWithALastingFault();
+        lastingFault.run();
         endFaults();
         if (!awaitQuiet()) {
             history.check();

@@ -2,6 +2,8 @@ package io.garboard.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.garboard.core.raft.LeadershipMove;
+import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
 class SimulationTest {
@@ -10,7 +12,43 @@ class SimulationTest {
 
     @Test
     void aMemberHaltsIfItsDiskFailsWhileItStops() {
-        assertThat(Seeds.run(4424, 1, 0, 1, false, new Tally())).isEmpty();
+        Simulation simulation = withoutFaults(3);
+        SimulatedMember member = simulation.member(1);
+
+        simulation.run(() -> {
+            member.disk.setFailing(true);
+            simulation.stopInOrder(member);
+            assertThat(simulation.trace.tail(1)).contains("halts: the backend failed");
+            member.disk.setFailing(false);
+        });
+    }
+
+    /** The leader and the one follower that it can still use are no quorum, so that follower must take over. */
+    @Test
+    void fourVotersCommitWithACutLinkAndAHungFsync() {
+        Simulation simulation = withoutFaults(4);
+
+        simulation.run(() -> LastingFault.liveWithACutLinkAndAHungFsync(simulation, new SplittableRandom(1)));
+
+        assertThat(simulation.moves.get(LeadershipMove.BROKEN_LINK)).isOne();
+    }
+
+    private static Simulation withoutFaults(int voters) {
+        Seeds.quiet();
+        Setting setting = new Setting(
+                voters,
+                0.001,
+                false,
+                false,
+                false,
+                false,
+                false,
+                false,
+                false,
+                false,
+                5_000_000_000L,
+                Long.MAX_VALUE / 4);
+        return new Simulation(1, drawn -> setting, null);
     }
 
     @Test

@@ -51,7 +51,7 @@ public final class LinkMonitor {
     private final ClusterMembership members;
     private final Scheduler scheduler;
 
-    /** For each voter that is silent to this leader, when a possible successor first reported that it reaches it. */
+    /** For each voter that is silent to this leader, since when every poll has found a successor that reaches it. */
     private final Map<Long, Long> reachedSinceNanos = new HashMap<>();
 
     /** The voters that this leader does not hear, and that at some point no other voter reached either. */
@@ -120,15 +120,17 @@ public final class LinkMonitor {
                     .getOrDefault(candidate, PeerResponse.getDefaultInstance())
                     .getReach()
                     .getMemberIdsList();
-            if (reached.contains(silentId) && reached.containsAll(heard)) {
+            // A member with a hung fsync still answers heartbeats, but nobody's poll.
+            if (reached.contains(silentId) && reached.containsAll(responses.keySet())) {
                 prefer(candidate, silentId);
                 return;
             }
             isUp |= reached.contains(silentId);
         }
+        // A successor must qualify in every poll, or a member that misses two distant polls could cause a transfer.
+        reachedSinceNanos.remove(silentId);
         // The silent voter counts as down only if no voter reaches it, not when a slow third member misses a poll.
         if (!isUp) {
-            reachedSinceNanos.remove(silentId);
             wereDown.add(silentId);
         }
     }
