@@ -52,6 +52,11 @@ class SimulationTest {
     }
 
     @Test
+    void aLostWalMayForgetACandidacyThatNoPeerHasStored() {
+        assertThat(Seeds.run(19637, 1, 0, 1, false, new Tally())).isEmpty();
+    }
+
+    @Test
     void invariantsHoldForEverySeed() {
         Tally tally = new Tally();
         assertThat(Seeds.run(Long.getLong("seed", 1), Integer.getInteger("seeds", SEEDS), 0, 2, false, tally))
