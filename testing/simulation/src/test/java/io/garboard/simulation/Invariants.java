@@ -103,16 +103,17 @@ final class Invariants {
                 memberId, (id, said) -> new Position(Math.min(said.index, lastIndexElsewhere), said.term));
     }
 
-    /**
-     * A member has lost its WAL, and with it its acknowledgements. Its votes still bind it, except those for itself in
-     * terms that it did not win: only the process that has ended could count them.
-     */
+    /** A member has lost its disk: nothing binds it any more. */
     void forgotten(long memberId) {
         acknowledged.remove(memberId);
+    }
+
+    /** A member's WAL was rolled back. No peer can remind it of a later term, and only it counted its own vote. */
+    void candidaciesForgotten(long memberId, long highestPeerTerm) {
         votes.entrySet()
                 .removeIf(vote -> vote.getKey().memberId() == memberId
                         && vote.getValue() == memberId
-                        && leaders.getOrDefault(vote.getKey().term(), 0L) != memberId);
+                        && vote.getKey().term() > highestPeerTerm);
     }
 
     /** A member's WAL was rolled back without a trace, after the elections that it had voted in were over. */

@@ -7,6 +7,7 @@ import io.garboard.core.raft.RaftPosition;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SplittableRandom;
 
 /**
@@ -80,6 +81,7 @@ final class Rollbacks {
             ofBackends++;
         } else if (kind == 1 && isBackendAhead) {
             restoreWal(member, copy);
+            simulation.invariants.candidaciesForgotten(member.id, highestTermOfRunningMembers());
             ofWalsBehindTheBackend++;
         } else {
             member.off = true;
@@ -96,6 +98,15 @@ final class Rollbacks {
                 simulation.start(member);
             });
         }
+    }
+
+    private long highestTermOfRunningMembers() {
+        return simulation.memberIds().stream()
+                .map(simulation::lifeOf)
+                .filter(Objects::nonNull)
+                .mapToLong(life -> life.node().log().hardState().term())
+                .max()
+                .orElse(Long.MAX_VALUE);
     }
 
     /** Whether a member has fsynced an entry of that term, and a log that is at least as up to date. */
