@@ -73,6 +73,7 @@ END {
     figure("Anonymous memory of a member, MiB", most(anonymous) / 3)
   } else if (section == "largest") {
     figure("Write p99, ms", field(whole, "p99"))
+    figure("Failed requests", field(whole, "failed"))
     figure("Watch delay, ms", most(watch))
     figure("List of all Pods, s", most(list))
     figure("CPU, s", field(whole, "cpu"))
