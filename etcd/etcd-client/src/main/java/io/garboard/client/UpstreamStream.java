@@ -16,6 +16,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * A streaming call whose responses are queued until they are polled. A full queue applies backpressure to the upstream.
  * Thread-safe; the lock is held only briefly.
+ *
+ * <p>etcd reads no requests while its responses are unread, so a client that sends all its requests before it reads
+ * depends on this class to buffer them. Once they fill their share of the budget, responses are read ahead, because the
+ * confirmation of a watch is smaller than most requests.
  */
 final class UpstreamStream implements UpstreamCall.Listener {
 
@@ -24,7 +28,10 @@ final class UpstreamStream implements UpstreamCall.Listener {
 
     private final UpstreamEndpoints endpoints;
     private final Runnable onReady;
-    private final Queue<byte[]> responses = new ArrayDeque<>();
+    private Queue<byte[]> responses = new ArrayDeque<>();
+    /** Whether {@link #responses} has grown by reading ahead. An {@link ArrayDeque} never shrinks. */
+    private boolean hasReadAhead;
+
     /** The requests after the first one; null until that one is sent. */
     private @Nullable QueuedRequests queued;
 
@@ -84,9 +91,21 @@ final class UpstreamStream implements UpstreamCall.Listener {
         Objects.requireNonNull(account).end(heldBytes);
     }
 
-    synchronized boolean acceptsRequests() {
-        requestsPaused = account != null && unsentBytes > 0 && !account.hasRoom();
-        return !requestsPaused;
+    boolean acceptsRequests() {
+        UpstreamCall waiting;
+        synchronized (this) {
+            // A few requests are unsent for a moment even while the upstream reads.
+            requestsPaused =
+                    account != null && unsentBytes > waitingBytesMax && !account.hasRoomForRequests(isBacklogged());
+            if (!requestsPaused) {
+                return true;
+            }
+            waiting = paused ? call : null;
+        }
+        if (waiting != null) {
+            waiting.execute(waiting::resumeReading);
+        }
+        return false;
     }
 
     /** Sends a request. The first one starts the call. */
@@ -211,8 +230,21 @@ final class UpstreamStream implements UpstreamCall.Listener {
 
     @Override
     public synchronized boolean hasRoom() {
-        paused = needsTurn || waitingBytes >= waitingBytesMax;
+        paused = isBacklogged();
+        if (paused && requestsPaused && unsentBytes > 0 && account != null) {
+            if (!needsTurn && account.hasRoomToReadAhead()) {
+                paused = false;
+                hasReadAhead = true;
+            } else {
+                account.warnIfBlocked();
+            }
+        }
         return !paused;
+    }
+
+    /** Whether further responses wait for the client to read. */
+    private boolean isBacklogged() {
+        return needsTurn || waitingBytes >= waitingBytesMax;
     }
 
     @Override
@@ -233,6 +265,10 @@ final class UpstreamStream implements UpstreamCall.Listener {
             response = responses.poll();
             if (response != null) {
                 waitingBytes -= response.length;
+                if (hasReadAhead && responses.isEmpty()) {
+                    responses = new ArrayDeque<>();
+                    hasReadAhead = false;
+                }
                 if (end != null && responses.isEmpty()) {
                     // The caller may hold this response back, and would then not ask for the call's end again.
                     onReady.run();

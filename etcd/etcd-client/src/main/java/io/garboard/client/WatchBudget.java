@@ -6,8 +6,10 @@ import io.grpc.Status;
 import java.util.IdentityHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -15,13 +17,17 @@ import org.slf4j.LoggerFactory;
  * Limits the heap that clients' watch streams share. Flow control holds a response that exceeds the stream's window
  * back in the upstream, until the stream gets a "turn" to receive it. Only one stream per client connection has a turn
  * at a time. It may wait while other connections' responses arrive, but not for their clients to read them. If the
- * limit is still exceeded, streams are ended: first one that holds over half of it, then those polled longest ago.
+ * limit is still exceeded, streams are ended: first one that holds over half of it, then those whose requests took more
+ * than their share, then those polled longest ago.
  *
  * <p>Thread-safe. Callbacks run under the lock, so they must only schedule work.
  */
 final class WatchBudget {
 
     private static final Logger LOG = LoggerFactory.getLogger(WatchBudget.class);
+
+    /** The heap that a queued response takes beside its content. */
+    private static final int RESPONSE_OVERHEAD_BYTES = 20;
 
     private final long maxBytes;
     /** The accounts that hold bytes, least recently polled first. */
@@ -36,9 +42,13 @@ final class WatchBudget {
         this.maxBytes = maxBytes;
     }
 
-    /** Whether a stream may buffer that many more bytes. Half of the limit is left for responses. */
+    /** Whether that many more bytes fit into the first half of the limit. The rest is meant for responses. */
     synchronized boolean hasRoom(long bytes) {
         return totalBytes + bytes <= maxBytes / 2;
+    }
+
+    private synchronized boolean hasFree(long bytes) {
+        return totalBytes + bytes <= maxBytes;
     }
 
     /** A stream with over half of the budget gets a final error: resuming would fetch the same data. */
@@ -46,6 +56,10 @@ final class WatchBudget {
         return heldBytes > maxBytes / 2
                 ? Status.RESOURCE_EXHAUSTED.withDescription(EtcdError.ANSWER_TOO_LARGE.text())
                 : Status.UNAVAILABLE;
+    }
+
+    private Optional<Account> firstHolder(Predicate<Account> condition) {
+        return holders.stream().filter(condition).findFirst();
     }
 
     private void wakeWaiting() {
@@ -64,6 +78,9 @@ final class WatchBudget {
         private long bytes;
         private int reservedBytes;
         private boolean closed;
+        private boolean warned;
+        /** Whether its requests have used the second half of the limit since it last held nothing. */
+        private boolean overdrawn;
 
         Account(Caller caller, Runnable retry, Consumer<Status> evict) {
             this.caller = caller;
@@ -80,28 +97,51 @@ final class WatchBudget {
                 bytes += changeBytes;
                 totalBytes += changeBytes;
                 if (bytes == 0) {
+                    overdrawn = false;
                     holders.remove(this);
                 } else {
                     holders.add(this);
                 }
 
                 while (totalBytes > maxBytes) {
-                    Account victim = holders.stream()
-                            .filter(holder -> holder.bytes > maxBytes / 2)
-                            .findFirst()
+                    Account victim = firstHolder(holder -> holder.bytes > maxBytes / 2)
+                            .or(() -> firstHolder(holder -> holder.overdrawn))
                             .orElse(holders.iterator().next());
                     victim.end(victim.bytes);
                 }
             }
         }
 
-        boolean hasRoom() {
-            return WatchBudget.this.hasRoom(0);
+        /** A stream whose client is not reading gets more room, since pausing its requests may block that client. */
+        boolean hasRoomForRequests(boolean isBacklogged) {
+            synchronized (WatchBudget.this) {
+                if (hasRoom(0)) {
+                    return true;
+                }
+                overdrawn |= isBacklogged;
+                return isBacklogged && hasFree(maxBytes / 8);
+            }
         }
 
-        /** Caps the charge for one response, so that its size alone never ends a stream. */
+        boolean hasRoomToReadAhead() {
+            return hasFree(maxBytes / 16);
+        }
+
+        /** Reports, once, a stream that is paused in both directions. */
+        void warnIfBlocked() {
+            synchronized (WatchBudget.this) {
+                if (!warned && !hasFree(maxBytes / 8)) {
+                    warned = true;
+                    LOG.warn(
+                            "paused the requests of a watch stream of {} until it reads its responses: the heap has no more room for them. Make the client read while it sends, or raise the memory limit",
+                            caller.address());
+                }
+            }
+        }
+
+        /** Caps the charge for one response, so that it always fits into the second half of the limit. */
         long costBytes(byte[] response) {
-            return Math.min(response.length, maxBytes / 3);
+            return Math.min(response.length + RESPONSE_OVERHEAD_BYTES, maxBytes / 3);
         }
 
         void end(long heldBytes) {

@@ -196,6 +196,30 @@ class TransportTest {
     }
 
     @Test
+    void aFewRequestsDoNotMakeALaggingStreamReadAhead() throws Exception {
+        UpstreamStream stream = new UpstreamStream(endpoints, ready::release);
+        stream.chargeTo(new WatchBudget(100_000_000), new Caller("", "client", Set.of()));
+        stream.charge(90_000_000);
+        stream.message(new byte[UpstreamConnection.WATCH_WINDOW_BYTES]);
+        var method = EtcdMethod.descriptor("test/Call", MethodDescriptor.MethodType.BIDI_STREAMING);
+        Opening small = new Opening(method, null, false, Long.MAX_VALUE, StringValue.of("request"), false);
+        StringValue large = StringValue.of("x".repeat(UpstreamConnection.WATCH_WINDOW_BYTES));
+
+        // Nothing is written while the event loop is busy.
+        loop.submit(() -> {
+                    stream.send(small);
+                    stream.send(small);
+                    assertThat(stream.acceptsRequests()).isTrue();
+                    assertThat(stream.hasRoom()).isFalse();
+
+                    stream.send(new Opening(method, null, false, Long.MAX_VALUE, large, false));
+                    assertThat(stream.acceptsRequests()).isFalse();
+                    assertThat(stream.hasRoom()).isTrue();
+                })
+                .get();
+    }
+
+    @Test
     void unsentRequestsBeyondTheBudgetEndTheStream() throws Exception {
         UpstreamStream stream = new UpstreamStream(endpoints, ready::release);
         stream.chargeTo(new WatchBudget(10_000), new Caller("", "client", Set.of()));

@@ -40,6 +40,19 @@ class WatchBudgetTest {
     }
 
     @Test
+    void aStreamWhoseRequestsExceedTheirShareIsEndedBeforeAPausedOne() {
+        account("paused", connection()).add(20);
+        var sending = account("sending", connection());
+        sending.add(45);
+        assertThat(sending.hasRoomForRequests(false)).isFalse();
+        assertThat(sending.hasRoomForRequests(true)).isTrue();
+
+        account("reading", connection()).add(40);
+
+        assertThat(heard).containsExactly("sending UNAVAILABLE");
+    }
+
+    @Test
     void aLargeResponseDoesNotWaitForEverySmallOne() {
         assertThat(account("small", connection()).tryBeginTurn(1)).isTrue();
         assertThat(account("large", connection()).tryBeginTurn(30)).isTrue();

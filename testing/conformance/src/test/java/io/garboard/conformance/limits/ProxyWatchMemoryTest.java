@@ -172,23 +172,44 @@ class ProxyWatchMemoryTest {
         assertThat(put(1, 1_000_000)).isEqualTo(later.keys());
     }
 
-    @Test
-    void aClientMaySendAllItsRequestsBeforeItReads() throws Exception {
-        Watcher watcher = new Watcher(connect(), 1).awaitCreated();
-        WatchRequest request = WatchRequest.newBuilder()
-                .setCreateRequest(WatchCreateRequest.newBuilder().setKey(END))
-                .build();
+    /** etcd reads no requests while its responses are unread, so the proxy must buffer the one or the other. */
+    @ParameterizedTest
+    @CsvSource({"40, 1000000", "300, 1"})
+    void aClientMaySendManyRequestsBeforeItReads(int keyBytes, int unreadValueBytes) throws Exception {
+        Watcher watcher = new Watcher(connect(), 4).awaitCreated();
+        List<ByteString> keys = new ArrayList<>(put(3, unreadValueBytes));
+        WatchCreateRequest.Builder create =
+                WatchCreateRequest.newBuilder().setKey(ByteString.copyFrom(new byte[keyBytes]));
 
-        for (int i = 0; i < 200_000; i++) {
-            while (!watcher.call.isReady()) {
-                assertThat(watcher.writable.tryAcquire(3, TimeUnit.MINUTES))
-                        .as("sent %d requests", i)
-                        .isTrue();
-            }
-            watcher.call.sendMessage(request);
+        int sent = 0;
+        for (; awaitWritable(watcher, sent); sent++) {
+            watcher.call.sendMessage(
+                    WatchRequest.newBuilder().setCreateRequest(create).build());
         }
+        // This watch's event shows that all requests before it were served.
+        keys.add(keys.get(0));
+        create.setKey(keys.get(0)).setStartRevision(1);
+        watcher.call.sendMessage(
+                WatchRequest.newBuilder().setCreateRequest(create).build());
+        watcher.read();
 
-        assertThat(watcher.outcome).isNotDone();
+        assertThat(sent).isGreaterThan(300_000);
+        assertThat(watcher.keys()).isEqualTo(keys);
+    }
+
+    /** Returns false once the proxy has logged that it takes no more requests. */
+    private boolean awaitWritable(Watcher watcher, int sent) throws InterruptedException {
+        for (int idleSeconds = 0; !watcher.call.isReady(); ) {
+            if (!watcher.writable.tryAcquire(1, TimeUnit.SECONDS)) {
+                if (proxy.logTail().contains("paused the requests of a watch stream")) {
+                    return false;
+                }
+                assertThat(++idleSeconds)
+                        .as("seconds blocked after %d requests", sent)
+                        .isLessThan(120);
+            }
+        }
+        return true;
     }
 
     @Test
