@@ -14,7 +14,8 @@ import java.util.List;
 
 /**
  * A stream's requests that wait to be sent. They are encoded into batches, because a small request takes many times its
- * size as an object or as a pending write. Not thread-safe.
+ * size as an object or as a pending write. Requests that the heap has no room for overflow into direct memory. Not
+ * thread-safe.
  */
 final class QueuedRequests {
 
@@ -26,6 +27,10 @@ final class QueuedRequests {
 
     private final Parser<? extends MessageLite> parser;
     private final Deque<byte[]> batches = new ArrayDeque<>();
+    /** The requests that follow those in {@link #batches}. */
+    private final DirectQueue overflow = new DirectQueue();
+
+    private long overflowBytes;
 
     QueuedRequests(Parser<? extends MessageLite> parser) {
         this.parser = parser;
@@ -37,10 +42,39 @@ final class QueuedRequests {
     }
 
     boolean isEmpty() {
-        return batches.isEmpty();
+        return batches.isEmpty() && overflow.isEmpty();
     }
 
-    void add(MessageLite request) {
+    /** Returns the total {@link #sizeBytes} of the requests in direct memory. */
+    long overflowBytes() {
+        return overflowBytes;
+    }
+
+    /** Appends a request. It goes to direct memory if {@code overflows} is set, or if earlier requests are there. */
+    void add(MessageLite request, boolean overflows) {
+        if (overflows || !overflow.isEmpty()) {
+            overflow.add(request.toByteArray());
+            overflowBytes += sizeBytes(request);
+        } else {
+            addToBatch(request);
+        }
+    }
+
+    /** Moves the oldest requests from direct memory to the heap: at least one, if there are any. */
+    void moveSomeToHeap() {
+        long untilBytes = overflowBytes - BATCH_BYTES;
+        while (!overflow.isEmpty() && overflowBytes > untilBytes) {
+            try {
+                MessageLite request = parser.parseFrom(overflow.remove());
+                overflowBytes -= sizeBytes(request);
+                addToBatch(request);
+            } catch (IOException e) {
+                throw new UncheckedIOException("a queued request is malformed", e);
+            }
+        }
+    }
+
+    private void addToBatch(MessageLite request) {
         int bytes = sizeBytes(request);
         boolean appends = !batches.isEmpty() && batches.getLast().length + bytes <= BATCH_BYTES;
         byte[] before = appends ? batches.removeLast() : new byte[0];
@@ -55,6 +89,9 @@ final class QueuedRequests {
 
     /** Removes and returns the oldest requests: at least one. The queue must not be empty. */
     List<MessageLite> removeSome() {
+        if (batches.isEmpty()) {
+            moveSomeToHeap();
+        }
         byte[] batch = batches.removeFirst();
         CodedInputStream in = CodedInputStream.newInstance(batch);
         List<MessageLite> requests = new ArrayList<>();
@@ -74,5 +111,7 @@ final class QueuedRequests {
 
     void clear() {
         batches.clear();
+        overflow.clear();
+        overflowBytes = 0;
     }
 }

@@ -18,7 +18,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
@@ -162,7 +161,7 @@ public final class UpstreamEndpoints {
     }
 
     /** Returns the current thread's event loop, or any loop if it has none. */
-    public Executor ownLoop() {
+    public EventLoop ownLoop() {
         return lane().loop;
     }
 

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,13 +19,16 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe; the lock is held only briefly.
  *
  * <p>etcd reads no requests while its responses are unread, so a client that sends all its requests before it reads
- * depends on this class to buffer them. Once they fill their share of the budget, responses are read ahead, because the
- * confirmation of a watch is smaller than most requests.
+ * depends on this class to buffer them. They take half of the budget, then spare direct memory, and then most of the
+ * other half. After that, responses are read ahead, because the confirmation of a watch is smaller than most requests.
  */
 final class UpstreamStream implements UpstreamCall.Listener {
 
     /** The size of queued responses at which reading pauses. A single response may exceed it. */
     private static final int WAITING_BYTES = 256 << 10;
+
+    /** How often direct memory is checked while requests are paused or stored there. Its use causes no callbacks. */
+    private static final long CHECK_MILLIS = 500;
 
     private final UpstreamEndpoints endpoints;
     private final Runnable onReady;
@@ -51,7 +55,14 @@ final class UpstreamStream implements UpstreamCall.Listener {
     private boolean drained;
 
     private long unsentBytes;
+    /** The part of {@link #unsentBytes} that is on the heap, and so is charged to the budget. */
+    private long chargedUnsentBytes;
+
     private boolean requestsPaused;
+    private boolean checkScheduled;
+    /** Whether the next request goes to direct memory. */
+    private boolean overflows;
+
     private long waitingBytes;
     private boolean closed;
     private boolean paused;
@@ -94,12 +105,11 @@ final class UpstreamStream implements UpstreamCall.Listener {
     boolean acceptsRequests() {
         UpstreamCall waiting;
         synchronized (this) {
-            // A few requests are unsent for a moment even while the upstream reads.
-            requestsPaused =
-                    account != null && unsentBytes > waitingBytesMax && !account.hasRoomForRequests(isBacklogged());
+            requestsPaused = account != null && queued != null && !findRoomForRequest(account, queued);
             if (!requestsPaused) {
                 return true;
             }
+            checkMemoryLater();
             waiting = paused ? call : null;
         }
         if (waiting != null) {
@@ -108,20 +118,63 @@ final class UpstreamStream implements UpstreamCall.Listener {
         return false;
     }
 
+    /** Returns whether another request fits, and sets {@link #overflows}. */
+    private boolean findRoomForRequest(WatchBudget.Account budget, QueuedRequests requests) {
+        overflows = false;
+        // A few requests are unsent for a moment even while the upstream reads.
+        if (requests.overflowBytes() == 0 && (unsentBytes <= waitingBytesMax || budget.hasRoomForRequests(false))) {
+            return true;
+        }
+        if (!isBacklogged()) {
+            return false;
+        }
+        while (!budget.hasRoomToOverflow()) {
+            boolean heapHasRoom = budget.hasRoomForRequests(true);
+            if (!heapHasRoom || requests.overflowBytes() == 0) {
+                return heapHasRoom;
+            }
+            requests.moveSomeToHeap();
+            chargeUnsent();
+        }
+        overflows = true;
+        budget.markOverdrawn();
+        checkMemoryLater();
+        return true;
+    }
+
+    private void checkMemoryLater() {
+        if (!checkScheduled) {
+            checkScheduled = true;
+            var unused = endpoints.ownLoop().schedule(this::checkMemory, CHECK_MILLIS, TimeUnit.MILLISECONDS);
+        }
+    }
+
+    private void checkMemory() {
+        synchronized (this) {
+            checkScheduled = false;
+            if (account != null && queued != null && queued.overflowBytes() > 0) {
+                account.endIfDirectMemoryIsLow(unsentBytes);
+                checkMemoryLater();
+            }
+        }
+        onReady.run();
+    }
+
     /** Sends a request. The first one starts the call. */
     void send(Opening request) {
         boolean first;
         UpstreamCall current;
         synchronized (this) {
-            if (closed) {
+            if (closed || end != null) {
                 return;
             }
             first = queued == null;
             if (queued == null) {
                 queued = new QueuedRequests(request.request().getParserForType());
             } else {
-                queued.add(request.request());
-                addUnsent(QueuedRequests.sizeBytes(request.request()));
+                queued.add(request.request(), overflows);
+                unsentBytes += QueuedRequests.sizeBytes(request.request());
+                chargeUnsent();
             }
             current = call;
         }
@@ -165,13 +218,20 @@ final class UpstreamStream implements UpstreamCall.Listener {
     }
 
     private synchronized List<MessageLite> nextRequests() {
-        return unwrittenRequests > 0 || queued == null || queued.isEmpty() ? List.of() : queued.removeSome();
+        if (unwrittenRequests > 0 || queued == null || queued.isEmpty()) {
+            return List.of();
+        }
+        List<MessageLite> next = queued.removeSome();
+        chargeUnsent();
+        return next;
     }
 
     private void written(UpstreamCall target, int bytes) {
         boolean resume;
         synchronized (this) {
-            addUnsent(-bytes);
+            // A write may still complete after the queue was dropped.
+            unsentBytes = Math.max(0, unsentBytes - bytes);
+            chargeUnsent();
             resume = requestsPaused && unsentBytes == 0;
         }
         unwrittenRequests--;
@@ -181,9 +241,18 @@ final class UpstreamStream implements UpstreamCall.Listener {
         }
     }
 
-    private void addUnsent(int changeBytes) {
-        unsentBytes += changeBytes;
-        charge(changeBytes);
+    private void chargeUnsent() {
+        long heapBytes = unsentBytes - (queued == null ? 0 : queued.overflowBytes());
+        charge(heapBytes - chargedUnsentBytes);
+        chargedUnsentBytes = heapBytes;
+    }
+
+    private void dropUnsent() {
+        if (queued != null) {
+            queued.clear();
+        }
+        unsentBytes = 0;
+        chargeUnsent();
     }
 
     @Override
@@ -253,6 +322,8 @@ final class UpstreamStream implements UpstreamCall.Listener {
             end = status;
             this.unseen = unseen;
             endArrival();
+            // The client may have to finish sending before it reads the status.
+            dropUnsent();
         }
         onReady.run();
     }
@@ -309,6 +380,11 @@ final class UpstreamStream implements UpstreamCall.Listener {
         return responses.isEmpty() ? end : null;
     }
 
+    /** Whether the call has ended, even if responses are still queued. Further requests are dropped. */
+    synchronized boolean hasEnded() {
+        return end != null;
+    }
+
     /** Whether the call has ended without reaching a server. */
     synchronized boolean isUnseen() {
         return unseen;
@@ -320,9 +396,7 @@ final class UpstreamStream implements UpstreamCall.Listener {
         synchronized (this) {
             closed = true;
             responses.clear();
-            if (queued != null) {
-                queued.clear();
-            }
+            dropUnsent();
             if (account != null) {
                 account.close();
             }

@@ -28,7 +28,7 @@ final class UpstreamWatch implements WatchService {
             EtcdMethod.reads(WatchGrpc.getWatchMethod(), WatchResponse.parser());
 
     private final ClusterRoute route;
-    private final WatchBudget budget = new WatchBudget(HeapShare.usableBytes() / 2);
+    private final WatchBudget budget = new WatchBudget(HeapShare.usableBytes() / 2, DirectMemory::freeBytes);
 
     UpstreamWatch(ClusterRoute route) {
         this.route = route;
@@ -57,6 +57,9 @@ final class UpstreamWatch implements WatchService {
 
         @Override
         public void create(WatchCreateRequest request) {
+            if (stream.hasEnded()) {
+                return;
+            }
             fragments.created(request);
             send(WatchRequest.newBuilder().setCreateRequest(request.toBuilder().setFragment(true)));
         }

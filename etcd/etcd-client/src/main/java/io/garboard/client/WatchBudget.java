@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -30,6 +31,7 @@ final class WatchBudget {
     private static final int RESPONSE_OVERHEAD_BYTES = 20;
 
     private final long maxBytes;
+    private final LongSupplier freeDirectBytes;
     /** The accounts that hold bytes, least recently polled first. */
     private final Set<Account> holders = new LinkedHashSet<>();
 
@@ -38,8 +40,9 @@ final class WatchBudget {
     private long totalBytes;
     private long arrivingBytes;
 
-    WatchBudget(long maxBytes) {
+    WatchBudget(long maxBytes, LongSupplier freeDirectBytes) {
         this.maxBytes = maxBytes;
+        this.freeDirectBytes = freeDirectBytes;
     }
 
     /** Whether that many more bytes fit into the first half of the limit. The rest is meant for responses. */
@@ -79,7 +82,7 @@ final class WatchBudget {
         private int reservedBytes;
         private boolean closed;
         private boolean warned;
-        /** Whether its requests have used the second half of the limit since it last held nothing. */
+        /** Whether its requests have outgrown the first half of the limit since it last held nothing. */
         private boolean overdrawn;
 
         Account(Caller caller, Runnable retry, Consumer<Status> evict) {
@@ -115,11 +118,35 @@ final class WatchBudget {
         /** A stream whose client is not reading gets more room, since pausing its requests may block that client. */
         boolean hasRoomForRequests(boolean isBacklogged) {
             synchronized (WatchBudget.this) {
+                if (closed) {
+                    return false;
+                }
                 if (hasRoom(0)) {
                     return true;
                 }
                 overdrawn |= isBacklogged;
                 return isBacklogged && hasFree(maxBytes / 8);
+            }
+        }
+
+        /** Whether requests may take more direct memory. Seven eighths of the heap limit must stay free there. */
+        boolean hasRoomToOverflow() {
+            return freeDirectBytes.getAsLong() > maxBytes - maxBytes / 8;
+        }
+
+        /** Makes the stream one of the first to be ended if the limit is exceeded. */
+        void markOverdrawn() {
+            synchronized (WatchBudget.this) {
+                overdrawn = true;
+            }
+        }
+
+        /** Ends a stream that holds direct memory, if other uses have taken most of what it left free. */
+        void endIfDirectMemoryIsLow(long heldBytes) {
+            synchronized (WatchBudget.this) {
+                if (!closed && freeDirectBytes.getAsLong() < maxBytes / 4) {
+                    end(heldBytes);
+                }
             }
         }
 
@@ -130,10 +157,10 @@ final class WatchBudget {
         /** Reports, once, a stream that is paused in both directions. */
         void warnIfBlocked() {
             synchronized (WatchBudget.this) {
-                if (!warned && !hasFree(maxBytes / 8)) {
+                if (!warned && !hasFree(maxBytes / 8) && !hasRoomToOverflow()) {
                     warned = true;
                     LOG.warn(
-                            "paused the requests of a watch stream of {} until it reads its responses: the heap has no more room for them. Make the client read while it sends, or raise the memory limit",
+                            "paused the requests of a watch stream of {} until it reads its responses: there is no more memory for them. Make the client read while it sends, or raise the memory limit",
                             caller.address());
                 }
             }
@@ -146,7 +173,7 @@ final class WatchBudget {
 
         void end(long heldBytes) {
             LOG.warn(
-                    "ended a watch stream of {} that held {} bytes: the heap has no more room for watches. Find the lagging client, or raise the memory limit",
+                    "ended a watch stream of {} that held {} bytes: there is no more memory for watches. Find the lagging client, or raise the memory limit",
                     caller.address(),
                     heldBytes);
             close();

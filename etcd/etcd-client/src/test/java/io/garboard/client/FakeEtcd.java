@@ -45,6 +45,7 @@ final class FakeEtcd implements AutoCloseable {
     final BlockingQueue<Call> calls = new LinkedBlockingQueue<>();
     final Server server;
     final ListenUrl url;
+    volatile boolean readsRequests = true;
 
     FakeEtcd(int maxStreams) throws IOException {
         server = NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
@@ -69,7 +70,9 @@ final class FakeEtcd implements AutoCloseable {
 
     private ServerCall.Listener<Empty> accept(ServerCall<Empty, Message> call, Metadata headers) {
         BlockingQueue<Empty> requests = new LinkedBlockingQueue<>();
-        call.request(Integer.MAX_VALUE);
+        if (readsRequests) {
+            call.request(Integer.MAX_VALUE);
+        }
         calls.add(new Call(call, headers, requests));
         return new ServerCall.Listener<>() {
             @Override

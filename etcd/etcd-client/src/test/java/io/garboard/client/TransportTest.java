@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -160,7 +161,7 @@ class TransportTest {
     @Test
     void oneResponseMayExceedTheBudget() throws Exception {
         UpstreamStream stream = new UpstreamStream(endpoints, ready::release);
-        WatchBudget budget = new WatchBudget(10_000);
+        WatchBudget budget = new WatchBudget(10_000, () -> 0);
         stream.chargeTo(budget, new Caller("", "client", Set.of()));
 
         stream.message(new byte[20_000]);
@@ -175,7 +176,7 @@ class TransportTest {
     @Test
     void requestsOfAllSizesArriveInOrderAndFreeTheirBudget() throws Exception {
         UpstreamStream stream = new UpstreamStream(endpoints, ready::release);
-        WatchBudget budget = new WatchBudget(100_000_000);
+        WatchBudget budget = new WatchBudget(100_000_000, () -> 0);
         stream.chargeTo(budget, new Caller("", "client", Set.of()));
         var method = EtcdMethod.descriptor("test/Call", MethodDescriptor.MethodType.BIDI_STREAMING);
         List<StringValue> requests = IntStream.range(0, 20_000)
@@ -198,7 +199,7 @@ class TransportTest {
     @Test
     void aFewRequestsDoNotMakeALaggingStreamReadAhead() throws Exception {
         UpstreamStream stream = new UpstreamStream(endpoints, ready::release);
-        stream.chargeTo(new WatchBudget(100_000_000), new Caller("", "client", Set.of()));
+        stream.chargeTo(new WatchBudget(100_000_000, () -> 0), new Caller("", "client", Set.of()));
         stream.charge(90_000_000);
         stream.message(new byte[UpstreamConnection.WATCH_WINDOW_BYTES]);
         var method = EtcdMethod.descriptor("test/Call", MethodDescriptor.MethodType.BIDI_STREAMING);
@@ -220,9 +221,111 @@ class TransportTest {
     }
 
     @Test
+    void theRequestsOfALaggingStreamOverflowWhileDirectMemoryIsFree() throws Exception {
+        AtomicLong freeDirectBytes = new AtomicLong(Long.MAX_VALUE);
+        UpstreamStream stream = new UpstreamStream(endpoints, ready::release);
+        WatchBudget budget = new WatchBudget(4_000_000, freeDirectBytes::get);
+        stream.chargeTo(budget, new Caller("", "client", Set.of()));
+        stream.message(new byte[UpstreamConnection.WATCH_WINDOW_BYTES]);
+        var method = EtcdMethod.descriptor("test/Call", MethodDescriptor.MethodType.BIDI_STREAMING);
+        List<StringValue> requests = IntStream.range(1_000, 3_000)
+                .mapToObj(i -> StringValue.of(Integer.toString(i).repeat(1_000)))
+                .toList();
+
+        // Nothing is written while the event loop is busy.
+        loop.submit(() -> {
+                    for (StringValue request : requests) {
+                        stream.send(new Opening(method, null, false, Long.MAX_VALUE, request, false));
+                        assertThat(stream.acceptsRequests()).isTrue();
+                    }
+                    assertThat(budget.hasRoom(-10_000)).isTrue();
+
+                    // The requests then move to the heap, as far as they fit.
+                    freeDirectBytes.set(3_500_000);
+                    assertThat(stream.acceptsRequests()).isFalse();
+                    assertThat(budget.hasRoom(-1_500_000)).isFalse();
+                })
+                .get();
+
+        FakeEtcd.Call call = first.calls.take();
+        for (StringValue request : requests) {
+            assertThat(StringValue.parseFrom(call.requests().take().toByteString()))
+                    .isEqualTo(request);
+        }
+        assertThat(stream.poll()).isNotNull();
+        // The last write's callback may run after its request has arrived.
+        while (!budget.hasRoom(2_000_000)) {
+            loop.submit(() -> {}).get();
+        }
+        assertThat(budget.hasRoom(2_000_001)).isFalse();
+        assertThat(stream.acceptsRequests()).isTrue();
+    }
+
+    @Test
+    void aPausedStreamNoticesThatDirectMemoryIsFreeAgain() throws Exception {
+        AtomicLong freeDirectBytes = new AtomicLong(3_000_000);
+        UpstreamStream stream = blockedStream(freeDirectBytes);
+
+        ready.drainPermits();
+        assertThat(stream.acceptsRequests()).isFalse();
+        freeDirectBytes.set(Long.MAX_VALUE);
+
+        ready.acquire();
+        assertThat(stream.acceptsRequests()).isTrue();
+        stream.close();
+    }
+
+    @Test
+    void aSilentStreamIsEndedWhenOthersNeedItsDirectMemory() throws Exception {
+        AtomicLong freeDirectBytes = new AtomicLong(3_000_000);
+        UpstreamStream stream = blockedStream(freeDirectBytes);
+
+        freeDirectBytes.set(900_000);
+
+        assertThat(end(stream).getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
+    }
+
+    @Test
+    void aClientMayFinishSendingAfterTheUpstreamHasEndedItsStream() throws Exception {
+        UpstreamStream stream = blockedStream(new AtomicLong(3_000_000));
+
+        stream.ended(Status.UNAVAILABLE, false);
+
+        for (int i = 0; i < 2_000; i++) {
+            assertThat(stream.acceptsRequests()).isTrue();
+            stream.send(watchRequest());
+        }
+        assertThat(stream.poll()).isNotNull();
+        assertThat(end(stream).getCode()).isEqualTo(Status.Code.UNAVAILABLE);
+    }
+
+    /** Returns a lagging stream with requests on the heap and in direct memory, which the upstream does not read. */
+    private UpstreamStream blockedStream(AtomicLong freeDirectBytes) throws Exception {
+        first.readsRequests = false;
+        UpstreamStream stream = new UpstreamStream(endpoints, ready::release);
+        stream.chargeTo(new WatchBudget(4_000_000, freeDirectBytes::get), new Caller("", "client", Set.of()));
+        stream.message(new byte[UpstreamConnection.WATCH_WINDOW_BYTES]);
+        long freeBytes = freeDirectBytes.getAndSet(Long.MAX_VALUE);
+        loop.submit(() -> {
+                    for (int i = 0; i < 10_000; i++) {
+                        stream.send(watchRequest());
+                        assertThat(stream.acceptsRequests()).isTrue();
+                    }
+                })
+                .get();
+        freeDirectBytes.set(freeBytes);
+        return stream;
+    }
+
+    private static Opening watchRequest() {
+        var method = EtcdMethod.descriptor("test/Call", MethodDescriptor.MethodType.BIDI_STREAMING);
+        return new Opening(method, null, false, Long.MAX_VALUE, StringValue.of("x".repeat(4_000)), false);
+    }
+
+    @Test
     void unsentRequestsBeyondTheBudgetEndTheStream() throws Exception {
         UpstreamStream stream = new UpstreamStream(endpoints, ready::release);
-        stream.chargeTo(new WatchBudget(10_000), new Caller("", "client", Set.of()));
+        stream.chargeTo(new WatchBudget(10_000, () -> 0), new Caller("", "client", Set.of()));
         var method = EtcdMethod.descriptor("test/Call", MethodDescriptor.MethodType.BIDI_STREAMING);
 
         // Nothing is written while the event loop is busy.

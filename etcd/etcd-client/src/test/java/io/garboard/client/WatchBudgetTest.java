@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 class WatchBudgetTest {
 
-    private final WatchBudget budget = new WatchBudget(100);
+    private final WatchBudget budget = new WatchBudget(100, () -> 0);
     private final List<String> heard = new ArrayList<>();
 
     @Test

@@ -174,15 +174,15 @@ class ProxyWatchMemoryTest {
 
     /** etcd reads no requests while its responses are unread, so the proxy must buffer the one or the other. */
     @ParameterizedTest
-    @CsvSource({"40, 1000000", "300, 1"})
-    void aClientMaySendManyRequestsBeforeItReads(int keyBytes, int unreadValueBytes) throws Exception {
+    @CsvSource({"40, 1000000, 300000", "300, 1, 300000", "3000, 1000000, 23000"})
+    void aClientMaySendManyRequestsBeforeItReads(int keyBytes, int unreadValueBytes, int requestsMin) throws Exception {
         Watcher watcher = new Watcher(connect(), 4).awaitCreated();
         List<ByteString> keys = new ArrayList<>(put(3, unreadValueBytes));
         WatchCreateRequest.Builder create =
                 WatchCreateRequest.newBuilder().setKey(ByteString.copyFrom(new byte[keyBytes]));
 
         int sent = 0;
-        for (; awaitWritable(watcher, sent); sent++) {
+        for (; sent < requestsMin * 3 / 2 && awaitWritable(watcher, sent); sent++) {
             watcher.call.sendMessage(
                     WatchRequest.newBuilder().setCreateRequest(create).build());
         }
@@ -193,7 +193,7 @@ class ProxyWatchMemoryTest {
                 WatchRequest.newBuilder().setCreateRequest(create).build());
         watcher.read();
 
-        assertThat(sent).isGreaterThan(300_000);
+        assertThat(sent).isGreaterThan(requestsMin);
         assertThat(watcher.keys()).isEqualTo(keys);
     }
 
