@@ -181,8 +181,10 @@ class ProxyWatchMemoryTest {
         WatchCreateRequest.Builder create =
                 WatchCreateRequest.newBuilder().setKey(ByteString.copyFrom(new byte[keyBytes]));
 
+        // The smallest requests would reach the limit only after more than a million watches.
+        int requestsMax = keyBytes < 100 ? 450_000 : Integer.MAX_VALUE;
         int sent = 0;
-        for (; sent < requestsMin * 3 / 2 && awaitWritable(watcher, sent); sent++) {
+        for (; sent < requestsMax && awaitWritable(watcher, sent); sent++) {
             watcher.call.sendMessage(
                     WatchRequest.newBuilder().setCreateRequest(create).build());
         }
