@@ -16,7 +16,8 @@ public enum Release {
     FIFTH("c64d92b7"),
     SIXTH("4cf03774"),
     SEVENTH("c9857fa0"),
-    EIGHTH("ab54df13");
+    EIGHTH("ab54df13"),
+    NINTH("368840fe");
 
     private final String commit;
 
