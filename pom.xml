@@ -97,6 +97,7 @@
     <s3proxy.version>4.1.0</s3proxy.version>
     <jackson3.version>3.2.2</jackson3.version>
     <jimfs.version>1.3.2</jimfs.version>
+    <jazzer.version>0.30.0</jazzer.version>
     <servlet-api.version>6.0.0</servlet-api.version>
 
     <!-- Build. Error Prone 2.42 and NullAway 0.12 are the last that run on JDK 17. -->
@@ -349,6 +350,11 @@
         <groupId>com.google.jimfs</groupId>
         <artifactId>jimfs</artifactId>
         <version>${jimfs.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.code-intelligence</groupId>
+        <artifactId>jazzer-junit</artifactId>
+        <version>${jazzer.version}</version>
       </dependency>
       <dependency>
         <groupId>jakarta.servlet</groupId>
