@@ -39,7 +39,14 @@ public final class JwtTokens implements SignedTokens {
 
     private final AtomicLong verifiedChars = new AtomicLong();
 
-    private record Verified(AuthInfo user, long notBeforeMillis, long expiresMillis) {}
+    private record Verified(AuthInfo claimed, long notBeforeMillis, long expiresMillis, LongSupplier wallClock)
+            implements Claims {
+        @Override
+        public @Nullable AuthInfo user() {
+            long now = wallClock.getAsLong();
+            return notBeforeMillis <= now && now < expiresMillis ? claimed : null;
+        }
+    }
 
     private final JWSAlgorithm algorithm;
     private final JwtKeys keys;
@@ -94,7 +101,7 @@ public final class JwtTokens implements SignedTokens {
     }
 
     @Override
-    public @Nullable AuthInfo verify(String token) {
+    public @Nullable Claims parse(String token) {
         Verified known = verified.get(token);
         if (known == null) {
             known = read(token);
@@ -107,8 +114,7 @@ public final class JwtTokens implements SignedTokens {
             }
             verified.put(token, known);
         }
-        long now = wallClock.getAsLong();
-        return known.notBeforeMillis <= now && now < known.expiresMillis ? known.user : null;
+        return known;
     }
 
     private @Nullable Verified read(String token) {
@@ -132,8 +138,10 @@ public final class JwtTokens implements SignedTokens {
                                     : notBefore.toInstant().toEpochMilli(),
                             expires == null
                                     ? Long.MAX_VALUE
-                                    : expires.toInstant().toEpochMilli());
-        } catch (ParseException | JOSEException e) {
+                                    : expires.toInstant().toEpochMilli(),
+                            wallClock);
+        } catch (ParseException | JOSEException | RuntimeException e) {
+            // Nimbus throws unchecked exceptions for some malformed tokens, such as one whose header is JSON's null.
             LOG.debug("a token cannot be read");
             return null;
         }

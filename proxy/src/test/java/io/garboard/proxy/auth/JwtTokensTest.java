@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.garboard.core.auth.AuthInfo;
+import io.garboard.core.auth.SignedTokens.Claims;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -54,6 +55,42 @@ class JwtTokensTest {
         return JwtTokens.of(method, publicKey, privateKey, Duration.ofMinutes(5), () -> nowMillis);
     }
 
+    private static @Nullable AuthInfo userOf(JwtTokens tokens, String token) {
+        Claims claims = tokens.parse(token);
+        return claims == null ? null : claims.user();
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "null",
+                "[]",
+                "1",
+                "{}",
+                "{\"alg\":null}",
+                "{\"alg\":\"HS256\",\"crit\":[null]}",
+                "{\"alg\":\"HS256\",\"jwk\":{\"kty\":\"RSA\",\"oth\":[{}]}}",
+                "{\"alg\":\"HS256\",\"x5c\":[null]}"
+            })
+    void aMalformedHeaderMakesAnInvalidToken(String header) throws Exception {
+        JwtTokens tokens = tokens("HS256", null, pem("secret", "KEY", new byte[64]));
+        String encoded = Base64.getUrlEncoder().withoutPadding().encodeToString(header.getBytes(UTF_8));
+
+        assertThat(tokens.parse(encoded + ".e30.AA")).isNull();
+    }
+
+    /** A stream keeps its parsed token. */
+    @Test
+    void aParsedTokenExpires() throws Exception {
+        JwtTokens tokens = tokens("HS256", null, pem("secret", "KEY", new byte[64]));
+        Claims claims = tokens.parse(tokens.sign(ANN));
+        assertThat(claims.user()).isEqualTo(ANN);
+
+        nowMillis += Duration.ofMinutes(5).toMillis();
+
+        assertThat(claims.user()).isNull();
+    }
+
     private static KeyPair pair(String method) throws GeneralSecurityException {
         if (method.equals("EdDSA")) {
             return KeyPairGenerator.getInstance("Ed25519").generateKeyPair();
@@ -77,9 +114,9 @@ class JwtTokensTest {
         String token = tokens(method, null, privateKey).sign(ANN);
         JwtTokens verifier = tokens(method, publicKey, null);
         assertThat(verifier.sign(ANN)).isNull();
-        assertThat(verifier.verify(String.valueOf(token))).isEqualTo(ANN);
+        assertThat(userOf(verifier, String.valueOf(token))).isEqualTo(ANN);
         nowMillis += Duration.ofMinutes(5).toMillis();
-        assertThat(verifier.verify(String.valueOf(token))).isNull();
+        assertThat(userOf(verifier, String.valueOf(token))).isNull();
     }
 
     /** The older form of a key is the last part of the newer one. */
@@ -89,7 +126,7 @@ class JwtTokensTest {
         byte[] encoded = pair.getPrivate().getEncoded();
         byte[] inner = java.util.Arrays.copyOfRange(encoded, 26, encoded.length);
         JwtTokens tokens = tokens("RS256", null, pem("old", "RSA PRIVATE KEY", inner));
-        assertThat(tokens.verify(String.valueOf(tokens.sign(ANN)))).isEqualTo(ANN);
+        assertThat(userOf(tokens, String.valueOf(tokens.sign(ANN)))).isEqualTo(ANN);
     }
 
     /** Whoever knows the public key must not be able to use it as the secret of another method. */
@@ -99,7 +136,7 @@ class JwtTokensTest {
         Path publicKey = pem("public", "PUBLIC KEY", pair.getPublic().getEncoded());
         String forged = tokens("HS256", null, publicKey).sign(ANN);
         JwtTokens verifier = tokens("RS256", publicKey, null);
-        assertThat(verifier.verify(String.valueOf(forged))).isNull();
+        assertThat(userOf(verifier, String.valueOf(forged))).isNull();
         String unsigned = Base64.getUrlEncoder()
                         .withoutPadding()
                         .encodeToString("{\"alg\":\"none\"}".getBytes(StandardCharsets.UTF_8))
@@ -108,8 +145,8 @@ class JwtTokensTest {
                         .withoutPadding()
                         .encodeToString("{\"username\":\"root\",\"revision\":9}".getBytes(StandardCharsets.UTF_8))
                 + ".";
-        assertThat(verifier.verify(unsigned)).isNull();
-        assertThat(verifier.verify("no token")).isNull();
+        assertThat(userOf(verifier, unsigned)).isNull();
+        assertThat(userOf(verifier, "no token")).isNull();
     }
 
     @Test
@@ -121,9 +158,9 @@ class JwtTokensTest {
         mac.init(new SecretKeySpec("s".repeat(64).getBytes(UTF_8), "HmacSHA512"));
         String token = signed + "." + url.encodeToString(mac.doFinal(signed.getBytes(UTF_8)));
         JwtTokens tokens = tokens("HS512", null, Files.writeString(directory.resolve("secret"), "s".repeat(64)));
-        assertThat(tokens.verify(token)).isNull();
+        assertThat(userOf(tokens, token)).isNull();
         nowMillis += 1_000;
-        assertThat(tokens.verify(token)).isEqualTo(ANN);
+        assertThat(userOf(tokens, token)).isEqualTo(ANN);
     }
 
     @Test
@@ -143,14 +180,14 @@ class JwtTokensTest {
     void longTokensEmptyTheCacheEarly() throws Exception {
         JwtTokens tokens = tokens("HS256", null, pem("secret", "KEY", new byte[64]));
         String token = String.valueOf(tokens.sign(ANN));
-        AuthInfo cached = tokens.verify(token);
-        assertThat(tokens.verify(token)).isSameAs(cached);
+        Claims cached = tokens.parse(token);
+        assertThat(tokens.parse(token)).isSameAs(cached);
 
         for (int i = 0; i < 130; i++) {
-            assertThat(tokens.verify(String.valueOf(tokens.sign(new AuthInfo("n".repeat(100_000), i)))))
+            assertThat(userOf(tokens, String.valueOf(tokens.sign(new AuthInfo("n".repeat(100_000), i)))))
                     .isNotNull();
         }
 
-        assertThat(tokens.verify(token)).isEqualTo(ANN).isNotSameAs(cached);
+        assertThat(tokens.parse(token)).isEqualTo(cached).isNotSameAs(cached);
     }
 }

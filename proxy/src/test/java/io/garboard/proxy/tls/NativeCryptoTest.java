@@ -200,7 +200,7 @@ class NativeCryptoTest {
         Path file = Files.writeString(directory.resolve("key"), SelfSigned.pem("PRIVATE KEY", key));
         JwtTokens tokens = JwtTokens.of("PS256", null, file, Duration.ofMinutes(5), () -> 0);
         AuthInfo user = new AuthInfo("root", 7);
-        assertThat(tokens.verify(tokens.sign(user))).isEqualTo(user);
+        assertThat(tokens.parse(tokens.sign(user)).user()).isEqualTo(user);
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.garboard.core.auth;
 
+import io.garboard.core.service.Credentials;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.lease.Lessor;
 import io.garboard.core.mvcc.KeyRange;
@@ -51,6 +52,28 @@ public final class Authorization implements WatchPermissions {
     }
 
     /**
+     * Parses the request's token. Call once, on the thread that received the call: a token that was not parsed is
+     * invalid. It is parsed even while auth is disabled, since auth may be enabled while the call is open.
+     */
+    public void parseToken(RequestContext context) {
+        String token = context.credentials().token();
+        context.setCredentials(token == null ? Credentials.NONE : parse(token));
+    }
+
+    private ParsedToken parse(String token) {
+        SignedTokens signed = config.signedTokens();
+        if (signed != null) {
+            SignedTokens.Claims claims = signed.parse(token);
+            return new ParsedToken(token, -1, state -> claims == null ? null : claims.user());
+        }
+        SimpleTokens.Parsed simple = tokens.parse(token);
+        return new ParsedToken(token, simple == null ? -1 : simple.index(), state -> {
+            String user = simple == null ? null : tokens.userOf(simple);
+            return user == null ? null : new AuthInfo(user, state.revision());
+        });
+    }
+
+    /**
      * Identifies a request's caller by its token, or else by its client certificate. Internal requests run as root.
      *
      * @return the caller; {@link AuthInfo#ANONYMOUS} without credentials or if auth is disabled; or INVALID_AUTH_TOKEN
@@ -66,30 +89,20 @@ public final class Authorization implements WatchPermissions {
         if (context.isInternal()) {
             return MEMBER;
         }
-        String token = context.credentials().token();
-        if (token != null) {
-            AuthInfo user = userOf(token, state);
+        Credentials credentials = context.credentials();
+        if (credentials.token() != null) {
+            AuthInfo user = credentials instanceof ParsedToken token ? token.identity().in(state) : null;
             return user == null ? Result.failed(EtcdError.INVALID_AUTH_TOKEN) : Result.of(user);
         }
         String name = context.caller().name();
         return config.certificates() && !name.isEmpty() ? Result.of(new AuthInfo(name, state.revision())) : ANONYMOUS;
     }
 
-    private @Nullable AuthInfo userOf(String token, AuthState state) {
-        if (config.signedTokens() != null) {
-            return config.signedTokens().verify(token);
-        }
-        String user = tokens.userOf(token);
-        return user == null ? null : new AuthInfo(user, state.revision());
-    }
-
     /** Returns whether the request's simple token names a log entry that this member has not applied yet. */
     public boolean isTokenAhead(RequestContext context, long appliedIndex) {
-        if (config.signedTokens() != null || !store.state().isEnabled()) {
-            return false;
-        }
-        String token = context.credentials().token();
-        return token != null && SimpleTokens.indexOf(token) > appliedIndex;
+        return store.state().isEnabled()
+                && context.credentials() instanceof ParsedToken token
+                && token.index() > appliedIndex;
     }
 
     /** Returns the error if auth is enabled and the caller is not authenticated, or null. */

@@ -13,7 +13,14 @@ public interface SignedTokens {
     @Nullable
     String sign(AuthInfo user);
 
-    /** Returns the token's user, or null if the signature is invalid or the token has expired. */
+    /** Returns the token's claims, or null if it is malformed or its signature is invalid. */
     @Nullable
-    AuthInfo verify(String token);
+    Claims parse(String token);
+
+    /** The claims of a token with a valid signature. */
+    interface Claims {
+        /** Returns the user, or null if the token has expired or is not valid yet. */
+        @Nullable
+        AuthInfo user();
+    }
 }

@@ -26,8 +26,6 @@ public final class SimpleTokens {
         final String user;
         final long index;
         volatile long usedNanos;
-        /** Set before the session is removed from the maps, so that a thread that already found it rejects it. */
-        volatile boolean ended;
 
         Session(String user, long index, long usedNanos) {
             this.user = user;
@@ -36,11 +34,14 @@ public final class SimpleTokens {
         }
     }
 
+    /** A well-formed token: the hash of its letters, and its log index. */
+    record Parsed(ByteString hash, long index) {}
+
     private final long ttlNanos;
     private final LongSupplier nanoClock;
     private final Map<ByteString, Session> sessions = new ConcurrentHashMap<>();
-    /** Caches sessions by recently used token. Hashing the token on every request would add 5% to a write's cost. */
-    private final Map<String, Session> recentTokens = new ConcurrentHashMap<>();
+    /** Caches recently used tokens. Hashing the token on every request would add 5% to a write's cost. */
+    private final Map<String, Parsed> recentTokens = new ConcurrentHashMap<>();
 
     /** @param ttlNanos how long a token stays valid after its last use */
     public SimpleTokens(long ttlNanos, LongSupplier nanoClock) {
@@ -63,7 +64,7 @@ public final class SimpleTokens {
     }
 
     /** Returns the log index that follows the token's dot, or -1 if there is no valid one. */
-    static long indexOf(String token) {
+    private static long indexOf(String token) {
         int dot = token.indexOf(DOT);
         int digits = token.length() - dot - 1;
         if (dot < 0 || digits < 1 || digits > 18) {
@@ -85,32 +86,38 @@ public final class SimpleTokens {
         sessions.put(hash, new Session(user.intern(), index, nanoClock.getAsLong()));
     }
 
+    /** Returns null if the token is malformed. */
+    @Nullable
+    Parsed parse(String token) {
+        Parsed known = recentTokens.get(token);
+        if (known != null) {
+            return known;
+        }
+        long index = indexOf(token);
+        if (index < 0) {
+            return null;
+        }
+        Parsed parsed = new Parsed(hash(token.substring(0, token.indexOf(DOT))), index);
+        // Only issued tokens are cached, since others can be as large as a header.
+        if (sessions.containsKey(parsed.hash)) {
+            if (recentTokens.size() >= RECENT_TOKENS_MAX) {
+                recentTokens.clear();
+            }
+            recentTokens.put(token, parsed);
+        }
+        return parsed;
+    }
+
     /** Returns the token's user and renews its TTL, or returns null if the token is unknown, revoked or expired. */
     @Nullable
-    String userOf(String token) {
-        Session session = recentTokens.get(token);
-        if (session == null) {
-            session = find(token);
-        }
+    String userOf(Parsed token) {
+        Session session = sessions.get(token.hash);
         long now = nanoClock.getAsLong();
-        if (session == null || session.ended || now - session.usedNanos > ttlNanos) {
+        if (session == null || session.index != token.index || now - session.usedNanos > ttlNanos) {
             return null;
         }
         session.usedNanos = now;
         return session.user;
-    }
-
-    private @Nullable Session find(String token) {
-        long index = indexOf(token);
-        Session session = index < 0 ? null : sessions.get(hash(token.substring(0, token.indexOf(DOT))));
-        if (session == null || session.index != index) {
-            return null;
-        }
-        if (recentTokens.size() >= RECENT_TOKENS_MAX) {
-            recentTokens.clear();
-        }
-        recentTokens.put(token, session);
-        return session;
     }
 
     /** Removes expired sessions to free their memory. Call periodically. */
@@ -128,12 +135,7 @@ public final class SimpleTokens {
     }
 
     private void end(Predicate<Session> which) {
-        sessions.values().removeIf(session -> {
-            if (which.test(session)) {
-                session.ended = true;
-            }
-            return session.ended;
-        });
-        recentTokens.values().removeIf(session -> session.ended);
+        sessions.values().removeIf(which);
+        recentTokens.values().removeIf(token -> !sessions.containsKey(token.hash));
     }
 }

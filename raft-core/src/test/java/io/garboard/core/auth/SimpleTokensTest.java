@@ -13,6 +13,6 @@ class SimpleTokensTest {
         tokens.add("n".repeat(100), SimpleTokens.hash("a"), 1);
         tokens.add("n".repeat(100), SimpleTokens.hash("b"), 2);
 
-        assertThat(tokens.userOf("a.1")).isNotNull().isSameAs(tokens.userOf("b.2"));
+        assertThat(tokens.userOf(tokens.parse("a.1"))).isNotNull().isSameAs(tokens.userOf(tokens.parse("b.2")));
     }
 }

@@ -134,9 +134,16 @@ class AuthTest {
                 .orElse(null);
     }
 
-    private static RequestContext with(@Nullable String token) {
+    private static RequestContext arriving(@Nullable String token) {
         return new RequestContext(
                 1, new Caller("", "/127.0.0.1:1", Set.of()), Long.MAX_VALUE, ResponseRoom.UNLIMITED, () -> token);
+    }
+
+    /** Returns the context of a call that has arrived at the first member. */
+    private RequestContext with(@Nullable String token) {
+        RequestContext context = arriving(token);
+        first.auth().awaitToken(context, () -> {});
+        return context;
     }
 
     private RequestContext login(String name, String password) {
@@ -167,8 +174,9 @@ class AuthTest {
     @Test
     void aTokenIsGoodOnEveryMemberAtOnce() {
         for (int i = 0; i < 20; i++) {
-            RequestContext alice = login("alice", "a");
+            String token = login("alice", "a").credentials().token();
             for (TestMember member : cluster.members) {
+                RequestContext alice = arriving(token);
                 RaftMember other = member.get();
                 Consumer<ResponseCallback<RangeResponse>> read =
                         callback -> other.auth().awaitToken(alice, () -> other.kv()
@@ -181,6 +189,21 @@ class AuthTest {
                 assertThat(Response.refusalOf(read)).isEmpty();
             }
         }
+    }
+
+    @Test
+    void aTokenIsParsedOnlyOnArrivalButRevokedAtOnce() {
+        RequestContext alice = login("alice", "a");
+        assertThat(refusal(first.kv()::put, arriving(alice.credentials().token()), put(OWN)))
+                .isEqualTo(EtcdError.INVALID_AUTH_TOKEN);
+        assertThat(refusal(first.kv()::put, alice, put(OWN))).isNull();
+
+        succeed(
+                first.auth()::userChangePassword,
+                INTERNAL,
+                AuthUserChangePasswordRequest.newBuilder().setName("alice").setPassword("b").build());
+
+        assertThat(refusal(first.kv()::put, alice, put(OWN))).isEqualTo(EtcdError.INVALID_AUTH_TOKEN);
     }
 
     @Test

@@ -41,8 +41,9 @@ import org.jspecify.annotations.Nullable;
 public interface AuthService {
 
     /**
-     * Runs {@code next} once this member has applied enough of the log to validate the caller's token, or has failed to
-     * catch up. There is no delay unless the token is ahead of this member's applied index.
+     * Parses the caller's token on the calling thread, before any other use of the context. Then runs {@code next} once
+     * this member has applied enough of the log to validate the token, or has failed to catch up. There is no delay
+     * unless the token is ahead of this member's applied index.
      */
     void awaitToken(RequestContext context, Runnable next);
 

@@ -25,7 +25,7 @@ public final class RequestContext {
     private final Caller caller;
     private final long timeoutNanos;
     private final ResponseRoom room;
-    private final Credentials credentials;
+    private Credentials credentials;
     private volatile int state;
     private volatile long executingNanos;
     private volatile boolean joinsFragments;
@@ -64,6 +64,11 @@ public final class RequestContext {
 
     public Credentials credentials() {
         return credentials;
+    }
+
+    /** Replaces the credentials with their parsed form. Call before the context is passed to another thread. */
+    public void setCredentials(Credentials parsed) {
+        credentials = parsed;
     }
 
     /** Whether this is the member's own request, which has all permissions. */

@@ -98,6 +98,7 @@ final class RaftAuthService implements AuthService {
 
     @Override
     public void awaitToken(RequestContext context, Runnable next) {
+        authorization.parseToken(context);
         if (!authorization.isTokenAhead(context, proposals.node().appliedIndex())) {
             next.run();
             return;

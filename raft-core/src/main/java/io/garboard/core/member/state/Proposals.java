@@ -106,7 +106,8 @@ public final class Proposals {
 
     /**
      * Runs {@code read} once all writes acknowledged so far are applied here, or fails {@code callback}. {@code read}
-     * may run on the calling thread, the Raft loop or the apply loop, so it must not block.
+     * may run on the calling thread, the Raft loop or the apply loop, so it must not block. If it throws, only its
+     * request fails.
      */
     public void readIndex(ResponseCallback<?> callback, Runnable read) {
         long startNanos = nanoClock.getAsLong();
@@ -116,7 +117,7 @@ public final class Proposals {
                 if (nanoClock.getAsLong() - startNanos > SLOW_READ_INDEX_NANOS) {
                     slowReadIndexes.increment();
                 }
-                read.run();
+                callback.runOrFail(read);
             }
 
             @Override

@@ -160,7 +160,7 @@ class AuthenticatorTest implements PasswordHasher, SignedTokens {
     }
 
     @Override
-    public AuthInfo verify(String token) {
+    public Claims parse(String token) {
         throw new UnsupportedOperationException();
     }
 }

@@ -47,6 +47,18 @@ class ProposalsTest {
         };
     }
 
+    /** The read runs on the apply loop, where an exception would halt the member. */
+    @Test
+    void aReadThatThrowsFailsOnlyItsRequest() {
+        proposals.readIndex(errorsOnly(), () -> {
+            throw new IllegalArgumentException();
+        });
+
+        node.confirm();
+
+        assertThat(errors).containsExactly(EtcdError.INTERNAL_ERROR);
+    }
+
     @Test
     void commandUnknownToSomeMemberIsNotProposed() {
         proposals.propose(INTERNAL, UNKNOWN_COMMAND, errorsOnly());
