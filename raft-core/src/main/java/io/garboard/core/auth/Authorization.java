@@ -1,10 +1,10 @@
 package io.garboard.core.auth;
 
-import io.garboard.core.service.Credentials;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.lease.Lessor;
 import io.garboard.core.mvcc.KeyRange;
 import io.garboard.core.mvcc.Result;
+import io.garboard.core.service.Credentials;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.watch.WatchPermissions;
 import java.util.function.Function;
@@ -91,7 +91,8 @@ public final class Authorization implements WatchPermissions {
         }
         Credentials credentials = context.credentials();
         if (credentials.token() != null) {
-            AuthInfo user = credentials instanceof ParsedToken token ? token.identity().in(state) : null;
+            AuthInfo user =
+                    credentials instanceof ParsedToken token ? token.identity().in(state) : null;
             return user == null ? Result.failed(EtcdError.INVALID_AUTH_TOKEN) : Result.of(user);
         }
         String name = context.caller().name();

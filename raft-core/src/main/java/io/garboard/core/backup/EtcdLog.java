@@ -1,12 +1,17 @@
 package io.garboard.core.backup;
 
+import com.google.protobuf.ByteString;
+import io.garboard.core.command.AuthChange;
 import io.garboard.core.command.Command;
 import io.garboard.core.raft.LogPosition;
 import io.garboard.core.task.HeapShare;
+import io.garboard.etcd.auth.Role;
+import io.garboard.etcd.rpc.AuthRoleRevokePermissionRequest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -80,8 +85,10 @@ final class EtcdLog implements EtcdWal.EntryConsumer {
     /**
      * Returns the encoded commands that bring the database up to {@link #last}. Omits membership changes, which
      * {@link EtcdMembership} handles.
+     *
+     * @param roles the rows of the database's roles
      */
-    List<byte[]> commands() throws IOException {
+    List<byte[]> commands(Map<ByteString, ByteString> roles) throws IOException {
         if (appliedIndex + tail.size() < last.index()) {
             throw cannotApply(
                     appliedIndex + 1, "the WAL lacks it or a later one, as after an interrupted snapshot transfer");
@@ -91,6 +98,7 @@ final class EtcdLog implements EtcdWal.EntryConsumer {
             if (entry.isRequest()) {
                 Command command = translate(entry);
                 if (command != null) {
+                    checkRevocation(entry, command.getAuthChange(), roles);
                     commands.add(command.toByteArray());
                 }
             } else if (!entry.changesMembership()) {
@@ -98,6 +106,28 @@ final class EtcdLog implements EtcdWal.EntryConsumer {
             }
         }
         return commands;
+    }
+
+    /**
+     * etcd revokes every copy of a permission, and a command only the first. Further commands would raise the auth
+     * revision, and so fail the later writes in the log.
+     */
+    private static void checkRevocation(EtcdWal.Entry entry, AuthChange change, Map<ByteString, ByteString> roles)
+            throws IOException {
+        if (!change.hasRevokePermission()) {
+            return;
+        }
+        AuthRoleRevokePermissionRequest revoked = change.getRevokePermission();
+        long copies =
+                Role.parseFrom(roles.getOrDefault(revoked.getRoleBytes(), ByteString.EMPTY))
+                        .getKeyPermissionList()
+                        .stream()
+                        .filter(copy -> copy.getKey().equals(revoked.getKey())
+                                && copy.getRangeEnd().equals(revoked.getRangeEnd()))
+                        .count();
+        if (copies > 1) {
+            throw cannotApply(entry.index(), "it revokes a permission that the role has several times");
+        }
     }
 
     private static @Nullable Command translate(EtcdWal.Entry entry) throws IOException {

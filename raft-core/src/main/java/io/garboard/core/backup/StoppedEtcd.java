@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import io.garboard.bolt.BoltFile;
 import io.garboard.core.cluster.ClusterMember;
 import io.garboard.core.raft.LogPosition;
+import io.garboard.core.storage.Tables;
 import io.garboard.core.wal.WalIdentity;
 import java.io.Closeable;
 import java.io.IOException;
@@ -91,7 +92,7 @@ public final class StoppedEtcd {
     public static Log log(Path directory) throws IOException {
         try (SavedState state = open(directory)) {
             EtcdLog log = EtcdLog.read(directory, state.appliedIndex());
-            List<byte[]> commands = log.commands();
+            List<byte[]> commands = log.commands(state.rows(Tables.AUTH_ROLES));
             List<ClusterMember> members = EtcdMembership.read(directory, state.members(), state.appliedIndex());
             return new Log(new EtcdWal(directory).identity(), members, log.last(), log.term(), commands);
         }

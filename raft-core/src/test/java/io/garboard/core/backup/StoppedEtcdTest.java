@@ -12,6 +12,8 @@ import io.garboard.core.cluster.ClusterMember;
 import io.garboard.core.command.Command;
 import io.garboard.core.raft.LogPosition;
 import io.garboard.core.row.Revision;
+import io.garboard.etcd.auth.Permission;
+import io.garboard.etcd.auth.Role;
 import io.garboard.etcd.mvcc.KeyValue;
 import io.garboard.etcd.rpc.CompactionRequest;
 import io.garboard.etcd.rpc.DeleteRangeRequest;
@@ -41,7 +43,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Directories as older etcds leave them. The database is at entry 10, and has key "a" at revision 2, the deleted key "gone",
- * lease 7, and members 1 and 2.
+ * lease 7, members 1 and 2, and a role that has one permission twice.
  */
 class StoppedEtcdTest {
     private static final ByteString A = ByteString.copyFromUtf8("a");
@@ -72,6 +74,17 @@ class StoppedEtcdTest {
     private static void fill(BoltWriter writer) throws IOException {
         KeyValue gone =
                 KeyValue.newBuilder().setKey(ByteString.copyFromUtf8("gone")).build();
+        Permission twice = Permission.newBuilder().setKey(A).build();
+        writer.beginBucket("authRoles");
+        put(
+                writer,
+                A.toByteArray(),
+                Role.newBuilder()
+                        .setName(A)
+                        .addKeyPermission(twice)
+                        .addKeyPermission(twice)
+                        .build()
+                        .toByteArray());
         writer.beginBucket("key");
         put(
                 writer,
@@ -222,6 +235,16 @@ class StoppedEtcdTest {
         change(2, ADD, 2);
         entry(10, put("old"));
         commit(10);
+    }
+
+    @Test
+    void aRevocationThatWouldLeaveACopyIsLeftToEtcd() throws IOException {
+        begin();
+        entry(11, proto(1204, proto(1, A, 2, A, 3, ByteString.copyFromUtf8("b"))));
+        assertThat(log().commands()).hasSize(1);
+
+        entry(12, proto(1204, proto(1, A, 2, A)));
+        assertThatThrownBy(this::log).hasMessageContainingAll("entry 12", "several times", "SIGTERM");
     }
 
     private static ByteString put(String key) {

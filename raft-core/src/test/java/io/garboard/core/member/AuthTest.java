@@ -201,9 +201,24 @@ class AuthTest {
         succeed(
                 first.auth()::userChangePassword,
                 INTERNAL,
-                AuthUserChangePasswordRequest.newBuilder().setName("alice").setPassword("b").build());
+                AuthUserChangePasswordRequest.newBuilder()
+                        .setName("alice")
+                        .setPassword("b")
+                        .build());
 
         assertThat(refusal(first.kv()::put, alice, put(OWN))).isEqualTo(EtcdError.INVALID_AUTH_TOKEN);
+    }
+
+    @Test
+    void aPermissionOfAnUnknownTypeIsRefused() {
+        AuthRoleGrantPermissionRequest grant = AuthRoleGrantPermissionRequest.newBuilder()
+                .setName("own")
+                .setPerm(permission(OTHER).toBuilder().setPermTypeValue(3))
+                .build();
+
+        assertThat(refusal(first.auth()::roleGrantPermission, INTERNAL, grant))
+                .isEqualTo(EtcdError.INVALID_AUTH_MANAGEMENT);
+        assertThat(refusal(first.kv()::put, login("alice", "a"), put(OTHER))).isEqualTo(EtcdError.PERMISSION_DENIED);
     }
 
     @Test

@@ -141,6 +141,7 @@ public final class MemberAssembly implements ServerAssembly {
                 managed.awaitServing();
             }
             awaitReady(member);
+            PermissionRepair.run(member.auth());
             if (config.initialCorruptCheck()) {
                 compareData(member);
             }

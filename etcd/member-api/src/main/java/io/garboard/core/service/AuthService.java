@@ -1,6 +1,8 @@
 package io.garboard.core.service;
 
 import io.garboard.core.error.EtcdError;
+import io.garboard.etcd.auth.Role;
+import io.garboard.etcd.auth.User;
 import io.garboard.etcd.rpc.AuthDisableRequest;
 import io.garboard.etcd.rpc.AuthDisableResponse;
 import io.garboard.etcd.rpc.AuthEnableRequest;
@@ -35,6 +37,7 @@ import io.garboard.etcd.rpc.AuthUserRevokeRoleRequest;
 import io.garboard.etcd.rpc.AuthUserRevokeRoleResponse;
 import io.garboard.etcd.rpc.AuthenticateRequest;
 import io.garboard.etcd.rpc.AuthenticateResponse;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** etcd's Auth service. Passwords are hashed before they are replicated. Thread-safe; no method blocks. */
@@ -53,6 +56,16 @@ public interface AuthService {
     /** Whether authentication is enabled in this member's applied state; false if that is unknown. */
     default boolean isEnabled() {
         return false;
+    }
+
+    /** The users in this member's applied state, by name, for its own checks; empty if they are unknown. */
+    default Map<String, User> users() {
+        return Map.of();
+    }
+
+    /** The roles in this member's applied state, by name, for its own checks; empty if they are unknown. */
+    default Map<String, Role> roles() {
+        return Map.of();
     }
 
     /** Returns an error if the caller lacks root's permissions, or else null. A proxy always returns null. */

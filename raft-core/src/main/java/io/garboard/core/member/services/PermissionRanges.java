@@ -3,8 +3,11 @@ package io.garboard.core.member.services;
 import com.google.protobuf.ByteString;
 import io.garboard.etcd.auth.Permission;
 
-/** Validates the key ranges of permissions, as etcd 3.7's {@code server/auth} does. */
-final class PermissionRanges {
+/**
+ * Validates permissions before they are proposed: their key ranges as etcd 3.7's {@code server/auth} does, and their
+ * types, since an unknown one would be applied as both read and write.
+ */
+public final class PermissionRanges {
 
     private static final ByteString NO_END = ByteString.copyFrom(new byte[1]);
 
@@ -16,9 +19,10 @@ final class PermissionRanges {
 
     private PermissionRanges() {}
 
-    static boolean isValid(Permission permission) {
+    public static boolean isValid(Permission permission) {
         ByteString end = permission.getRangeEnd();
-        return !permission.getKey().isEmpty()
+        return permission.getPermType() != Permission.Type.UNRECOGNIZED
+                && !permission.getKey().isEmpty()
                 && (end.isEmpty()
                         || end.equals(NO_END)
                         || ByteString.unsignedLexicographicalComparator().compare(permission.getKey(), end) < 0);

@@ -55,7 +55,7 @@ import io.garboard.etcd.rpc.AuthenticateResponse;
 import io.garboard.etcd.rpc.ResponseHeader;
 import java.util.Base64;
 import java.util.List;
-import java.util.Objects;
+import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -80,6 +80,7 @@ final class RaftAuthService implements AuthService {
     private final MvccStore store;
     private final Headers headers;
     private final Authenticator authenticator;
+    private final PermissionChanges permissions;
 
     RaftAuthService(
             AuthConfig config,
@@ -94,6 +95,7 @@ final class RaftAuthService implements AuthService {
         this.store = state.store();
         this.headers = state.headers();
         this.authenticator = new Authenticator(config, proposals, passwords, authorization, this::header, random);
+        this.permissions = new PermissionChanges(proposals, authorization);
     }
 
     @Override
@@ -130,6 +132,16 @@ final class RaftAuthService implements AuthService {
     @Override
     public boolean isEnabled() {
         return authorization.state().isEnabled();
+    }
+
+    @Override
+    public Map<String, User> users() {
+        return authorization.state().users();
+    }
+
+    @Override
+    public Map<String, Role> roles() {
+        return authorization.state().roles();
     }
 
     @Override
@@ -398,20 +410,9 @@ final class RaftAuthService implements AuthService {
             RequestContext context,
             AuthRoleGrantPermissionRequest request,
             ResponseCallback<AuthRoleGrantPermissionResponse> callback) {
-        // Validate before proposing: a check at apply would disagree with older members and existing WAL entries.
-        if (request.hasPerm() && !PermissionRanges.isValid(request.getPerm())) {
-            proposals.readIndex(
-                    callback,
-                    () -> callback.fail(Objects.requireNonNullElse(
-                            authorization.refusesAdministration(context), EtcdError.INVALID_AUTH_MANAGEMENT)));
-            return;
-        }
-        change(
-                context,
-                AuthChange.newBuilder().setGrantPermission(request),
-                callback.map(header -> AuthRoleGrantPermissionResponse.newBuilder()
-                        .setHeader(header)
-                        .build()));
+        permissions.grant(context, request, callback.map(header -> AuthRoleGrantPermissionResponse.newBuilder()
+                .setHeader(header)
+                .build()));
     }
 
     @Override
@@ -419,12 +420,9 @@ final class RaftAuthService implements AuthService {
             RequestContext context,
             AuthRoleRevokePermissionRequest request,
             ResponseCallback<AuthRoleRevokePermissionResponse> callback) {
-        change(
-                context,
-                AuthChange.newBuilder().setRevokePermission(request),
-                callback.map(header -> AuthRoleRevokePermissionResponse.newBuilder()
-                        .setHeader(header)
-                        .build()));
+        permissions.revoke(context, request, callback.map(header -> AuthRoleRevokePermissionResponse.newBuilder()
+                .setHeader(header)
+                .build()));
     }
 
     private void change(RequestContext context, AuthChange.Builder change, ResponseCallback<ResponseHeader> callback) {
