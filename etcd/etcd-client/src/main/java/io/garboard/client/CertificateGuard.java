@@ -19,6 +19,9 @@ final class CertificateGuard {
     /** A placeholder token, which etcd ignores while authentication is off and rejects once it is on. */
     static final String PLACEHOLDER_TOKEN = "garboard-proxy-client-without-identity";
 
+    /** Stands in for a token that is not printable ASCII, which grpc-java would drop from the request. */
+    static final String MALFORMED_TOKEN = "garboard-proxy-malformed-token";
+
     private static final Pattern VERSION_3 = Pattern.compile("3\\.(\\d)\\.(\\d{1,3}).*");
 
     /** The oldest etcd 3.5 patch release that is known to ignore tokens while authentication is off. */
@@ -40,13 +43,26 @@ final class CertificateGuard {
      */
     Opening apply(Opening opening, String certificateName) {
         String client = opening.client();
-        boolean hasToken = opening.token() != null && !opening.token().isEmpty();
+        String token = opening.token();
+        if (token != null && !isPrintable(token)) {
+            return opening.guarded(MALFORMED_TOKEN, false);
+        }
+        boolean hasToken = token != null && !token.isEmpty();
         if (client == null || certificateName.isEmpty() || certificateName.equals(client) || hasToken) {
             return opening;
         }
         // An older etcd rejects any token, so it gets the gateway header. Otherwise the token is better: etcd logs a
         // warning for each such header, and earlier Garboard releases ignore the header.
         return rejectsAnyToken ? opening.guarded(null, true) : opening.guarded(PLACEHOLDER_TOKEN, false);
+    }
+
+    private static boolean isPrintable(String token) {
+        for (int i = 0; i < token.length(); i++) {
+            if (token.charAt(i) < ' ' || token.charAt(i) > '~') {
+                return false;
+            }
+        }
+        return true;
     }
 
     /** Reports the rejection of the placeholder token as "permission denied", since the client sent no token. */

@@ -19,6 +19,9 @@ class CertificateGuardTest {
             3.5.9,  proxy, tenant, ,      gateway
             3.4.23, proxy, tenant, '',    gateway
             3.5.30, proxy, tenant, token, unchanged
+            3.5.30, proxy, tenant, a\tb,  malformed
+            3.4.23, proxy, '',     é,     malformed
+            3.5.30, proxy, proxy,  a\tb,  malformed
             3.5.30, proxy, proxy,  ,      unchanged
             3.5.30, '',    tenant, ,      unchanged
             3.5.30, proxy, ,       ,      unchanged
@@ -33,6 +36,7 @@ class CertificateGuardTest {
                 .isEqualTo(
                         switch (expected) {
                             case "placeholder" -> opening.guarded(CertificateGuard.PLACEHOLDER_TOKEN, false);
+                            case "malformed" -> opening.guarded(CertificateGuard.MALFORMED_TOKEN, false);
                             case "gateway" -> opening.guarded(null, true);
                             default -> opening;
                         });
