@@ -17,6 +17,9 @@ import io.garboard.etcd.wire.DeleteRangeResponse;
 import io.garboard.etcd.wire.PutResponse;
 import io.garboard.etcd.wire.RangeResponse;
 import io.garboard.etcd.wire.TxnResponse;
+import java.util.Iterator;
+import java.util.List;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Forwards the KV service to the upstream. Rows pass through without being decoded. */
@@ -46,10 +49,13 @@ final class UpstreamKv implements KvService {
 
     private final RangeTurns turns = new RangeTurns(LISTS_MAX);
     private final UpstreamCalls calls;
+    private final Supplier<String> version;
     private final GatheredReads gathered = new GatheredReads(this);
 
-    UpstreamKv(UpstreamCalls calls) {
+    /** @param version supplies the upstream's etcd version */
+    UpstreamKv(UpstreamCalls calls, Supplier<String> version) {
         this.calls = calls;
+        this.version = version;
     }
 
     /** Sends the request only once the caller has memory available for the response. */
@@ -159,6 +165,27 @@ final class UpstreamKv implements KvService {
 
     @Override
     public void txn(RequestContext context, TxnRequest request, ResponseCallback<TxnResponse> callback) {
+        List<TxnRequest> dryRuns = context.isInternal() ? List.of() : TxnPermissions.dryRuns(request);
+        if (dryRuns.isEmpty() || TxnPermissions.areChecked(version.get())) {
+            send(context, request, callback);
+        } else {
+            sendAfter(dryRuns.iterator(), context, request, callback);
+        }
+    }
+
+    private void sendAfter(
+            Iterator<TxnRequest> dryRuns,
+            RequestContext context,
+            TxnRequest request,
+            ResponseCallback<TxnResponse> callback) {
+        if (dryRuns.hasNext()) {
+            send(context, dryRuns.next(), callback.then(permitted -> sendAfter(dryRuns, context, request, callback)));
+        } else {
+            send(context, request, callback);
+        }
+    }
+
+    private void send(RequestContext context, TxnRequest request, ResponseCallback<TxnResponse> callback) {
         calls.call(KvService.isReadOnly(request) ? READ_ONLY_TXN : TXN, context, request, callback);
     }
 

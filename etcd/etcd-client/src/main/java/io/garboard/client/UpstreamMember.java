@@ -38,7 +38,7 @@ public final class UpstreamMember implements Member, AutoCloseable {
         this.route = route;
         UpstreamCalls calls = new UpstreamCalls(route);
         this.monitor = new UpstreamMonitor(route, threads);
-        this.kv = new UpstreamKv(calls);
+        this.kv = new UpstreamKv(calls, this::version);
         this.watch = new UpstreamWatch(route);
         this.lease = new UpstreamLease(calls);
         this.maintenance = new UpstreamMaintenance(calls, route);

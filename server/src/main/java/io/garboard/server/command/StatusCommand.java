@@ -2,9 +2,12 @@ package io.garboard.server.command;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.garboard.client.MemberClient;
+import io.garboard.client.TxnPermissions;
 import io.garboard.config.ErrorText;
 import io.garboard.console.wire.ConsoleGrpc;
 import io.garboard.console.wire.OverviewResponse;
+import io.garboard.etcd.rpc.MaintenanceGrpc;
+import io.garboard.etcd.rpc.StatusResponse;
 import io.garboard.health.ProblemCode;
 import io.garboard.proxy.WaitingListeners;
 import java.io.IOException;
@@ -93,9 +96,26 @@ final class StatusCommand implements Callable<Integer> {
                 } catch (ExecutionException | InvalidProtocolBufferException e) {
                     failure.addSuppressed(e);
                 }
-                throw failure;
+                throw withUpgradeAdvice(client, failure);
             }
         }
+    }
+
+    /** etcd and a proxy have no list of problems, but their etcd version can be one. */
+    private static IOException withUpgradeAdvice(MemberClient client, IOException failure) {
+        if (failure instanceof MemberClient.CallException refusal && refusal.isUnknownService()) {
+            try {
+                StatusResponse.Builder status = StatusResponse.newBuilder();
+                client.call(MaintenanceGrpc.getStatusMethod().getFullMethodName(), status::mergeFrom);
+                if (!TxnPermissions.areChecked(status.getVersion())) {
+                    return new IOException(
+                            ErrorText.of(failure) + ". " + TxnPermissions.upgradeAdvice(status.getVersion()));
+                }
+            } catch (IOException e) {
+                failure.addSuppressed(e);
+            }
+        }
+        return failure;
     }
 
     private static OverviewResponse overview(MemberClient client) throws IOException {

@@ -1,5 +1,6 @@
 package io.garboard.server.wiring;
 
+import io.garboard.client.TxnPermissions;
 import io.garboard.client.UpstreamMember;
 import io.garboard.config.ListenUrl;
 import io.garboard.core.service.Member;
@@ -60,6 +61,9 @@ public final class UpstreamAssembly implements ProxyProcess.Assembly {
             route.start(threads);
             upstream.awaitResponse(Long.MAX_VALUE);
             LOG.info("the upstream is etcd {}", upstream.version());
+            if (config.upstream().user() != null && !TxnPermissions.areChecked(upstream.version())) {
+                LOG.warn(TxnPermissions.upgradeAdvice(upstream.version()));
+            }
             MetricsRegistry metrics = new MetricsRegistry();
             ScheduledExecutorService tlsTimer = ProcessThreads.timer("garboard-upstream-tls");
             parts.<AutoCloseable>add(tlsTimer::shutdownNow);

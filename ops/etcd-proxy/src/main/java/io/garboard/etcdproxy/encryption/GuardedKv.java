@@ -3,12 +3,14 @@ package io.garboard.etcdproxy.encryption;
 import com.google.protobuf.ByteString;
 import io.garboard.core.encryption.rules.KeyPrefixes;
 import io.garboard.core.error.EtcdError;
+import io.garboard.core.row.KeyValueRow;
 import io.garboard.core.row.ResponseBuffer;
 import io.garboard.core.service.KvService;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.ResponseCallback;
 import io.garboard.etcd.rpc.CompactionRequest;
 import io.garboard.etcd.rpc.CompactionResponse;
+import io.garboard.etcd.rpc.Compare.CompareResult;
 import io.garboard.etcd.rpc.DeleteRangeRequest;
 import io.garboard.etcd.rpc.PutRequest;
 import io.garboard.etcd.rpc.RangeRequest;
@@ -20,13 +22,12 @@ import io.garboard.etcd.wire.PutResponse;
 import io.garboard.etcd.wire.RangeResponse;
 import io.garboard.etcd.wire.TxnResponse;
 import java.util.List;
-import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
  * The KV service between the encryption layer and the upstream etcd. A put under a current, former or configured
- * encrypted prefix is wrapped in a transaction that compares the encryption state. If the state has changed, the put
+ * encrypted prefix is sent in a transaction that also compares the encryption state. If the state has changed, the put
  * fails with ENCRYPTION_CHANGED, and the encryption layer retries. All requests except compactions fail while this
  * proxy's {@link Registration} is stale.
  */
@@ -113,7 +114,12 @@ final class GuardedKv implements KvService {
         } else if (!now.rules().allow(request)) {
             callback.fail(EtcdError.ENCRYPTION_CHANGED);
         } else {
-            guard(context, now, Txns.put(request), callback, Txns::onlyPut);
+            TxnRequest.Builder txn = TxnRequest.newBuilder().addSuccess(Txns.put(request));
+            if (request.getPrevKv()) {
+                // An older etcd asks for read permission only outside a transaction. This comparison always holds.
+                txn.addCompare(Txns.version(request.getKey(), CompareResult.GREATER, -1));
+            }
+            guard(context, now, txn.build(), callback.map(Txns::onlyPut));
         }
     }
 
@@ -128,42 +134,86 @@ final class GuardedKv implements KvService {
         } else if (!now.rules().allow(request)) {
             callback.fail(EtcdError.ENCRYPTION_CHANGED);
         } else {
-            guard(context, now, Txns.txn(request), callback, Txns::onlyTxn);
+            guard(context, now, request, callback);
         }
     }
 
     /** Executes {@code operation} only if the encryption state in etcd still equals {@code now}. */
-    private <T> void guard(
-            RequestContext context,
-            SharedState now,
-            RequestOp operation,
-            ResponseCallback<T> callback,
-            Function<TxnResponse, T> unwrap) {
+    private void guard(
+            RequestContext context, SharedState now, TxnRequest txn, ResponseCallback<TxnResponse> callback) {
         if (!shared.isUsable(callback)) {
             return;
         }
         // Outside a rollout, refuse a put under a prefix that is not encrypted yet. Still send the comparison, so that
         // the put is retried if encryption has just started.
-        boolean isPremature = !rollout.isInProgress() && puts(operation, key -> isPending(now, key));
-        TxnRequest guarded = TxnRequest.newBuilder()
+        if (!rollout.isInProgress() && puts(txn, key -> isPending(now, key))) {
+            sendIfCurrent(
+                    context,
+                    now,
+                    List.of(),
+                    callback.then(
+                            current -> callback.fail(
+                                    EtcdError.KEYS_UNAVAILABLE,
+                                    "garboard: the value cannot be encrypted: encryption has not started yet; see the proxy's log")));
+        } else if (txn.getFailureList().stream().allMatch(GuardedKv::isHarmless)) {
+            sendFlat(context, now, txn, callback);
+        } else {
+            sendIfCurrent(context, now, List.of(Txns.txn(txn)), callback.map(Txns::onlyTxn));
+        }
+    }
+
+    /** Whether the operation neither writes nor fails, so that it may run although its branch was not meant. */
+    private static boolean isHarmless(RequestOp operation) {
+        return operation.hasRequestRange() && operation.getRequestRange().getRevision() == 0;
+    }
+
+    /**
+     * Adds the guard to the transaction's own comparisons, because an older etcd checks no permission in a nested one.
+     * All of kube-apiserver's writes take this form. The failure branch reads the state, to tell which comparison failed.
+     */
+    private void sendFlat(
+            RequestContext context, SharedState now, TxnRequest txn, ResponseCallback<TxnResponse> callback) {
+        TxnRequest guarded = txn.toBuilder()
                 .addCompare(now.isCurrent())
-                .addAllSuccess(isPremature ? List.of() : List.of(operation))
-                .addFailure(SharedState.READ)
+                .addFailure(0, SharedState.READ)
                 .build();
         upstream.txn(context, guarded, callback.<TxnResponse>then(response -> {
-            if (!response.getSucceeded()) {
-                shared.failOutdated(response, callback);
-            } else if (isPremature) {
-                callback.fail(
-                        EtcdError.KEYS_UNAVAILABLE,
-                        "garboard: the value cannot be encrypted: encryption has not started yet; see the proxy's log");
+            if (response.getSucceeded()) {
+                callback.succeed(response);
+            } else if (isUnchanged(now, response.getResponses(0).getResponseRange())) {
+                callback.succeed(response.toBuilder().removeResponses(0).build());
             } else {
-                callback.succeed(unwrap.apply(response));
+                shared.failOutdated(response, callback);
             }
         }));
     }
 
-    /** Forwards the deletion unchanged, since it writes no value. Fails if this proxy's registration is stale. */
+    private static boolean isUnchanged(SharedState now, RangeResponse stored) {
+        return now.modRevision()
+                == (stored.getKvsCount() == 0
+                        ? 0
+                        : new KeyValueRow().read(stored.getKvs(0)).modRevision());
+    }
+
+    private void sendIfCurrent(
+            RequestContext context,
+            SharedState now,
+            List<RequestOp> operations,
+            ResponseCallback<TxnResponse> callback) {
+        TxnRequest guarded = TxnRequest.newBuilder()
+                .addCompare(now.isCurrent())
+                .addAllSuccess(operations)
+                .addFailure(SharedState.READ)
+                .build();
+        upstream.txn(context, guarded, callback.<TxnResponse>then(response -> {
+            if (response.getSucceeded()) {
+                callback.succeed(response);
+            } else {
+                shared.failOutdated(response, callback);
+            }
+        }));
+    }
+
     @Override
     public void deleteRange(
             RequestContext context, DeleteRangeRequest request, ResponseCallback<DeleteRangeResponse> callback) {

@@ -50,7 +50,8 @@ public enum ServerKind {
      */
     List<String> command(ProcessLimits limits, @Nullable Path release) {
         if (this == ETCD) {
-            return List.of(Binaries.etcd().toString());
+            return List.of(
+                    (release == null || release.toString().endsWith(".jar") ? Binaries.etcd() : release).toString());
         }
         if (release != null && !release.toString().endsWith(".jar")) {
             return List.of(release.toString(), "server", "--backend", backend());
