@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.Map;
 import java.util.regex.Pattern;
@@ -61,6 +62,18 @@ class LauncherLimitsTest {
                 .isGreaterThan(Duration.ofDays(1));
     }
 
+    @Test
+    void theCrashLogGoesToAPrivateDirectoryOrNowhere(@TempDir Path root) throws Exception {
+        Path crashes = root.resolve("garboard-" + Files.getAttribute(root, "unix:uid"));
+        assertThat(launch(root, "0::/", "memory.max", "max", "")).contains("-XX:ErrorFile=" + crashes + "/hs_err");
+        assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(crashes)))
+                .isEqualTo("rwx------");
+
+        Files.delete(crashes);
+        Files.createSymbolicLink(crashes, root.resolve("app"));
+        assertThat(launch(root, "0::/", "memory.max", "max", "")).contains("-XX:ErrorFile=/dev/null");
+    }
+
     private static int number(String options, String name) {
         return Pattern.compile("-XX:" + name + "=(\\d+)")
                 .matcher(options)
@@ -88,6 +101,7 @@ class LauncherLimitsTest {
         String launcher = Files.readString(Path.of("../bin/garboard"))
                 .replace("/proc/", root + "/proc/")
                 .replace("/sys/fs/", root + "/")
+                .replace("set -eu", "set -eu; umask 022; cd /")
                 .replace("$(nproc", "$(echo 16");
         Map<String, String> files = Map.of(
                 "bin/garboard",
@@ -115,6 +129,7 @@ class LauncherLimitsTest {
         }
         ProcessBuilder start = new ProcessBuilder("sh", root + "/bin/garboard", command).redirectErrorStream(true);
         start.environment().remove("GARBOARD_JAVA_HOME");
+        start.environment().put("TMPDIR", root.toString());
         start.environment().put("GARBOARD_JAVA_OPTS", options);
         return new String(start.start().getInputStream().readAllBytes(), UTF_8);
     }
