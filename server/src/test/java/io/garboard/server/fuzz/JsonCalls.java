@@ -1,0 +1,83 @@
+package io.garboard.server.fuzz;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.garboard.server.fuzz.Connection.Response;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Calls the JSON gateway and the console's API. */
+final class JsonCalls {
+
+    record Route(String path, Rpc rpc) {}
+
+    static final List<Route> GATEWAY = routes("""
+            /kv/range=/Range /kv/put=/Put /kv/deleterange=/DeleteRange /kv/txn=/Txn /kv/compaction=/Compact
+            /watch=/Watch /lease/grant=/LeaseGrant /lease/revoke=/LeaseRevoke /kv/lease/revoke=/LeaseRevoke
+            /lease/keepalive=/LeaseKeepAlive /lease/timetolive=/LeaseTimeToLive
+            /kv/lease/timetolive=/LeaseTimeToLive /lease/leases=/LeaseLeases /kv/lease/leases=/LeaseLeases
+            /cluster/member/add=/MemberAdd /cluster/member/remove=/MemberRemove
+            /cluster/member/update=/MemberUpdate /cluster/member/list=/MemberList
+            /cluster/member/promote=/MemberPromote /maintenance/alarm=/Alarm
+            /maintenance/status=Maintenance/Status /maintenance/defragment=/Defragment
+            /maintenance/hash=Maintenance/Hash /maintenance/hashkv=/HashKV /maintenance/snapshot=/Snapshot
+            /maintenance/transfer-leadership=/MoveLeader /maintenance/downgrade=/Downgrade
+            /auth/enable=/AuthEnable /auth/disable=/AuthDisable /auth/status=Auth/AuthStatus
+            /auth/authenticate=/Authenticate /auth/user/add=/UserAdd /auth/user/get=/UserGet
+            /auth/user/list=/UserList /auth/user/delete=/UserDelete /auth/user/changepw=/UserChangePassword
+            /auth/user/grant=/UserGrantRole /auth/user/revoke=/UserRevokeRole /auth/role/add=/RoleAdd
+            /auth/role/get=/RoleGet /auth/role/list=/RoleList /auth/role/delete=/RoleDelete
+            /auth/role/grant=/RoleGrantPermission /auth/role/revoke=/RoleRevokePermission /lock/lock=/Lock
+            /lock/unlock=/Unlock /election/campaign=/Campaign /election/proclaim=/Proclaim
+            /election/leader=/Leader /election/observe=/Observe /election/resign=/Resign
+            """);
+
+    static final List<Route> CONSOLE = routes("""
+            /console/space=/Space /console/traffic=/Traffic /console/overview=/Overview /console/object=/Object
+            /console/changes=/Changes /console/backup=Backup/Now /console/rotate-kek=/RotateKek
+            /console/rotate-dek=/RotateDek /auth/status=Auth/AuthStatus /auth/authenticate=/Authenticate
+            /kv/compaction=/Compact /maintenance/defragment=/Defragment
+            /maintenance/transfer-leadership=/MoveLeader /cluster/member/remove=/MemberRemove
+            /cluster/member/promote=/MemberPromote
+            """);
+
+    private JsonCalls() {}
+
+    private static List<Route> routes(String table) {
+        return Stream.of(table.strip().split("\\s+", -1))
+                .map(entry -> entry.split("=", -1))
+                .map(entry -> new Route("/v3" + entry[0], Rpc.named(entry[1])))
+                .toList();
+    }
+
+    static void call(List<Route> routes, Draws draws, FuzzedMember member) throws Exception {
+        // The first routes have the most to vary.
+        Route route = draws.of(draws.oneIn(2) ? routes : routes.subList(0, 6));
+        Rpc rpc = route.rpc();
+        boolean damagesPath = draws.oneIn(16);
+        List<String> headers = FuzzedMember.headers(
+                damagesPath ? Framing.damaged(route.path(), draws) : route.path(), "application/json");
+        if (draws.oneIn(16)) {
+            headers.set(1, draws.of("GET", "OPTIONS", "HEAD", "PUT"));
+        }
+        headers.addAll(
+                List.of("authorization", rpc.namesPeers() || damagesPath || draws.oneIn(8) ? Tokens.APP : Tokens.ROOT));
+        if (rpc.waits() || damagesPath) {
+            headers.addAll(List.of("grpc-timeout", "10m"));
+        }
+        Framing.addMetadata(headers, draws);
+        StringBuilder text = new StringBuilder();
+        for (int i = rpc.takesStream() ? draws.below(3) : 0; i >= 0; i--) {
+            text.append(JsonTexts.of(new Messages(draws, member).of(rpc.request()), draws));
+        }
+        byte[] body = text.toString().getBytes(UTF_8);
+        Connection current = routes.equals(CONSOLE) ? member.console() : member.client();
+        current.open(headers);
+        current.data(draws.oneIn(4) ? draws.damaged(body) : body, true);
+        Response response = member.await(current);
+        // The console reports whatever its tasks throw as "unavailable".
+        assertThat(response.text()).doesNotContain("\"garboard: null", "\"garboard: Cannot ", "\"garboard: Index ");
+        member.recoverFrom(rpc);
+    }
+}
