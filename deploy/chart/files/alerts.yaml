@@ -48,7 +48,7 @@ groups:
           summary: '{{ $labels.instance }} reports {{ $labels.code }}: run garboard status.'
           runbook: troubleshooting.md#problems-by-code
       - alert: GarboardProblem
-        expr: garboard_problem{code=~"backup_failing|backup_store_split|history_fills_quota|peers_trust_clients|learner_down|setting_left_behind|writes_may_be_missing|member_lagging|handshakes_fail|.*_differ"} == 1
+        expr: garboard_problem{code=~"backup_failing|backup_store_split|history_fills_quota|.*_port_open|password_empty|peers_trust_clients|learner_down|setting_left_behind|writes_may_be_missing|member_lagging|handshakes_fail|.*_differ"} == 1
         for: 5m
         labels: {severity: warning}
         annotations:

@@ -15,12 +15,15 @@ import io.garboard.etcd.rpc.MemberListResponse;
 import io.garboard.etcd.rpc.RangeRequest;
 import io.garboard.etcd.rpc.RangeResponse;
 import io.garboard.etcd.rpc.StatusResponse;
+import io.garboard.health.Problem;
 import io.garboard.server.config.ConfigException;
 import io.garboard.server.config.EnvironmentFile;
 import io.garboard.server.config.PodManifest;
 import io.garboard.server.config.ServerConfig;
 import io.garboard.server.flags.FlagException;
+import io.garboard.server.wiring.EmptyPasswordCheck;
 import io.garboard.server.wiring.ImportChecks;
+import io.garboard.server.wiring.OpenPorts;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.net.InetSocketAddress;
@@ -103,6 +106,7 @@ final class PreflightCommand implements Callable<Integer> {
             ImportChecks local = new ImportChecks(config);
             check("certificates", () -> local.certificates(Instant.now()));
             check("data directory", local::dataDirectory);
+            warnOfOpenDoors(config);
             // The data size is unknown if the "members" check could not get etcd's status.
             if (dataBytes > 0) {
                 check("disk space", () -> local.diskSpace(dataBytes, members.size()));
@@ -114,6 +118,28 @@ final class PreflightCommand implements Callable<Integer> {
                 hasFailed ? "Not ready: correct what has failed, and run this again" : "Ready for the import",
                 json.put("ready", !hasFailed));
         return hasFailed ? FAILED : 0;
+    }
+
+    /** Only warns, since the import makes none of these worse. */
+    private void warnOfOpenDoors(ServerConfig server) {
+        boolean hasUsers = false;
+        if (!members.isEmpty()) {
+            try (MemberClient client = open(connection.endpoints())) {
+                EtcdUsers users = new EtcdUsers(client);
+                hasUsers = users.areEnabled();
+                List<String> unprotected = hasUsers ? users.withEmptyPassword() : List.of();
+                if (!unprotected.isEmpty()) {
+                    warn(EmptyPasswordCheck.problem(unprotected));
+                }
+            } catch (IOException e) {
+                output.warn("the users are not checked for empty passwords: " + ErrorText.of(e));
+            }
+        }
+        OpenPorts.of(server.proxy(), hasUsers).forEach(this::warn);
+    }
+
+    private void warn(Problem problem) {
+        output.warn(problem.text() + ". " + problem.nextStep());
     }
 
     private PodManifest settings() throws IOException {

@@ -33,6 +33,7 @@ public final class ProxyFlags {
     private final List<ListenUrl> peerUrls;
     private final @Nullable PeerTlsConfig peerTls;
     private final PeerConfig.Timing peerTiming;
+    private final boolean demandsClientCertificates;
 
     ProxyFlags(FlagValues flags, List<String> shownArguments, Path dataDir, List<String> warnings)
             throws ConfigException {
@@ -43,6 +44,8 @@ public final class ProxyFlags {
             throw new ConfigException("--listen-peer-urls must name at least one address");
         }
         this.peerTls = tls.peers();
+        this.demandsClientCertificates = flags.bool("client-cert-auth")
+                || (api.tls() != null && api.tls().demandsClientCertificate());
         this.peerTiming =
                 PeerConfig.Timing.DEFAULT.withProbes(PeerConfig.Timing.DEFAULT.probeMillis(), readTimeoutMillis(flags));
     }
@@ -50,6 +53,15 @@ public final class ProxyFlags {
     /** Generates missing self-signed certificates for clients and peers. Lock the data directory first. */
     public void generateCertificates() throws IOException {
         tls.generateCertificates();
+    }
+
+    /** Whether the flags ask for client certificates, which only the TLS listeners can check. */
+    public boolean demandsClientCertificates() {
+        return demandsClientCertificates;
+    }
+
+    public List<ListenUrl> peerUrls() {
+        return peerUrls;
     }
 
     public ProxyConfig api() {

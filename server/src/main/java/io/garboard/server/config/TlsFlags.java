@@ -73,7 +73,7 @@ final class TlsFlags {
                 "listen-client-http-urls",
                 "listen-metrics-urls",
                 "console-listen-url");
-        warnOfPlainListeners(Side.CLIENT, tls, "listen-client-urls");
+        warnOfPlainListeners(Side.CLIENT, tls, "listen-client-urls", "listen-client-http-urls");
         return tls.hasCertificate() ? tls : null;
     }
 
@@ -175,7 +175,7 @@ final class TlsFlags {
         }
     }
 
-    private void warnOfPlainListeners(Side side, TlsConfig tls, String urlFlag) {
+    private void warnOfPlainListeners(Side side, TlsConfig tls, String... urlFlags) {
         for (String rule : List.of("-cert-allowed-cn", "-cert-allowed-hostname")) {
             if (!flags.strings(side.label + rule).isEmpty() && !tls.demandsClientCertificate()) {
                 warnings.add("--" + side.label + rule + " does not restrict access without --"
@@ -183,7 +183,8 @@ final class TlsFlags {
             }
         }
         String files = side == Side.CLIENT ? "key and cert files" : "peer key and cert files";
-        for (ListenUrl url : flags.urls(urlFlag)) {
+        for (ListenUrl url :
+                Stream.of(urlFlags).flatMap(flag -> flags.urls(flag).stream()).toList()) {
             if (!url.scheme().isTls() && tls.hasCertificate()) {
                 warnings.add("scheme is " + url.scheme() + " while " + files + " are present; ignoring " + files
                         + " for " + url);

@@ -33,6 +33,12 @@ class TlsFlagsTest {
     }
 
     @Test
+    void aPlainHttpUrlBesideClientCertificatesIsNamed() throws Exception {
+        ServerConfig config = load("--client-cert-auth", "--listen-client-http-urls=http://127.0.0.1:1");
+        assertThat(config.warnings()).anyMatch(warning -> warning.endsWith("client cert auth for http://127.0.0.1:1"));
+    }
+
+    @Test
     void withoutFilesThereIsNoTls() throws Exception {
         assertThat(tls()).isNull();
     }
