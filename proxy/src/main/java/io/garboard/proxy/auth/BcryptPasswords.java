@@ -31,8 +31,8 @@ public final class BcryptPasswords implements PasswordHasher {
         try {
             return BCrypt.checkpw(
                     password.getBytes(StandardCharsets.UTF_8), new String(hash, StandardCharsets.US_ASCII));
-        } catch (IllegalArgumentException e) {
-            // Not a bcrypt hash, for example because the user's password was set to empty.
+        } catch (RuntimeException e) {
+            // An administrator can store any bytes as a hash. bcrypt's first version also throws on an empty password.
             return false;
         }
     }

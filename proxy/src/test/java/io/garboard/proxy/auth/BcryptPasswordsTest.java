@@ -11,6 +11,13 @@ class BcryptPasswordsTest {
     private final BcryptPasswords passwords = new BcryptPasswords(4);
 
     @Test
+    void aHashOfBcryptsFirstVersionMatchesNoEmptyPassword() {
+        byte[] hash = ("$2$04$" + "a".repeat(53)).getBytes(StandardCharsets.US_ASCII);
+
+        assertThat(new BcryptPasswords(4).matches("", hash)).isFalse();
+    }
+
+    @Test
     void verifiesPasswordAgainstItsHash() {
         byte[] hash = passwords.hash("pässword");
         assertThat(new String(hash, StandardCharsets.US_ASCII)).startsWith("$2a$04$");
