@@ -1,5 +1,7 @@
 package io.garboard.client;
 
+import io.garboard.etcd.txn.Txns;
+import io.garboard.etcd.rpc.Compare;
 import io.garboard.etcd.rpc.RequestOp;
 import io.garboard.etcd.rpc.TxnRequest;
 import java.util.ArrayList;
@@ -9,7 +11,8 @@ import java.util.regex.Pattern;
 
 /**
  * Makes up for older etcd releases, which check permissions only for the outermost level of a transaction
- * (GHSA-rfx7-8w68-q57q), and not for the lease or the previous value of a put in it (GHSA-x35m-3gp4-4fh5).
+ * (GHSA-rfx7-8w68-q57q), and not for the previous value of a put in it (GHSA-x35m-3gp4-4fh5). They do not
+ * check that put's lease either, for which there is no dry run.
  */
 public final class TxnPermissions {
 
@@ -39,21 +42,27 @@ public final class TxnPermissions {
     }
 
     /**
-     * Returns flat transactions that execute nothing, but need the permissions of the transactions that are nested in
+     * Returns flat transactions that execute nothing, but need the permissions that such an etcd skips in
      * {@code txn}. None has more operations than {@code txn}, so etcd's limit admits them if it admits that.
      */
     static List<TxnRequest> dryRuns(TxnRequest txn) {
         List<TxnRequest> dryRuns = new ArrayList<>();
-        addNested(txn, dryRuns);
+        addSkipped(txn, dryRuns);
         return dryRuns;
     }
 
-    private static void addNested(TxnRequest outer, List<TxnRequest> dryRuns) {
+    private static void addSkipped(TxnRequest outer, List<TxnRequest> dryRuns) {
         for (List<RequestOp> branch : List.of(outer.getSuccessList(), outer.getFailureList())) {
+            List<Compare> reads = new ArrayList<>();
             for (RequestOp operation : branch) {
                 if (operation.hasRequestTxn()) {
                     add(operation.getRequestTxn(), dryRuns);
+                } else if (operation.getRequestPut().getPrevKv()) {
+                    reads.add(Txns.exists(operation.getRequestPut().getKey()));
                 }
+            }
+            if (!reads.isEmpty()) {
+                dryRuns.add(TxnRequest.newBuilder().addAllCompare(reads).build());
             }
         }
     }
@@ -73,6 +82,6 @@ public final class TxnPermissions {
                 dryRuns.add(TxnRequest.newBuilder().addAllFailure(flat).build());
             }
         }
-        addNested(nested, dryRuns);
+        addSkipped(nested, dryRuns);
     }
 }

@@ -1,5 +1,10 @@
 package io.garboard.client;
 
+import io.garboard.etcd.rpc.AuthStatusResponse;
+import io.garboard.etcd.rpc.AuthStatusRequest;
+import io.garboard.etcd.rpc.AuthGrpc;
+import io.garboard.core.service.Responses;
+import java.util.Collections;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.row.ResponseBuffer;
 import io.garboard.core.service.KvService;
@@ -41,6 +46,8 @@ final class UpstreamKv implements KvService {
             EtcdMethod.reads(KVGrpc.getTxnMethod(), TxnResponse.parser());
     private static final EtcdMethod<TxnRequest, TxnResponse> GATHERED_READS =
             READ_ONLY_TXN.limitedTo((int) HeapShare.of(32 << 20));
+    private static final EtcdMethod<AuthStatusRequest, AuthStatusResponse> AUTH_STATUS =
+            EtcdMethod.reads(AuthGrpc.getAuthStatusMethod(), AuthStatusResponse.parser());
     private static final EtcdMethod<CompactionRequest, CompactionResponse> COMPACT =
             EtcdMethod.changes(KVGrpc.getCompactMethod(), CompactionResponse.parser());
 
@@ -168,8 +175,17 @@ final class UpstreamKv implements KvService {
         List<TxnRequest> dryRuns = context.isInternal() ? List.of() : TxnPermissions.dryRuns(request);
         if (dryRuns.isEmpty() || TxnPermissions.areChecked(version.get())) {
             send(context, request, callback);
-        } else {
+        } else if (context.credentials().token() != null) {
             sendAfter(dryRuns.iterator(), context, request, callback);
+        } else {
+            // Most clusters have no users, and one question spares them all dry runs. etcd 3.4 does not know it.
+            var unused = Responses.<AuthStatusResponse>ask(
+                            status -> calls.call(AUTH_STATUS, context, AuthStatusRequest.getDefaultInstance(), status))
+                    .whenComplete((status, failure) -> callback.runOrFail(() -> sendAfter(
+                            status != null && !status.getEnabled() ? Collections.emptyIterator() : dryRuns.iterator(),
+                            context,
+                            request,
+                            callback)));
         }
     }
 

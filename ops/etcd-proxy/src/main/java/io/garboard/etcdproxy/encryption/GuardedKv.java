@@ -10,7 +10,6 @@ import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.ResponseCallback;
 import io.garboard.etcd.rpc.CompactionRequest;
 import io.garboard.etcd.rpc.CompactionResponse;
-import io.garboard.etcd.rpc.Compare.CompareResult;
 import io.garboard.etcd.rpc.DeleteRangeRequest;
 import io.garboard.etcd.rpc.PutRequest;
 import io.garboard.etcd.rpc.RangeRequest;
@@ -114,12 +113,8 @@ final class GuardedKv implements KvService {
         } else if (!now.rules().allow(request)) {
             callback.fail(EtcdError.ENCRYPTION_CHANGED);
         } else {
-            TxnRequest.Builder txn = TxnRequest.newBuilder().addSuccess(Txns.put(request));
-            if (request.getPrevKv()) {
-                // An older etcd asks for read permission only outside a transaction. This comparison always holds.
-                txn.addCompare(Txns.version(request.getKey(), CompareResult.GREATER, -1));
-            }
-            guard(context, now, txn.build(), callback.map(Txns::onlyPut));
+            TxnRequest txn = TxnRequest.newBuilder().addSuccess(Txns.put(request)).build();
+            guard(context, now, txn, callback.map(Txns::onlyPut));
         }
     }
 

@@ -67,6 +67,10 @@ class OldEtcdBehindProxyTest {
                 }
 
                 checkTransactions(asApp(client));
+                TxnRequest nested = parse(TRANSACTIONS.get(TRANSACTIONS.size() - 1), OTHERS);
+                assertThat(codeOf(() -> client.kv().txn(nested)))
+                        .as("without a login")
+                        .isEqualTo(Status.Code.INVALID_ARGUMENT);
 
                 assertThat(root.insist("--user=root:pw", "get", OTHERS).out()).contains("hidden");
                 assertThat(proxy.log()).contains("upgrade it to 3.4.44");
@@ -94,6 +98,8 @@ class OldEtcdBehindProxyTest {
         PutRequest put = TextFormat.parse("key: '" + WRITE_ONLY + "'", PutRequest.class);
         assertThat(codeOf(() -> app.put(put.toBuilder().setPrevKv(true).build())))
                 .isEqualTo(Status.Code.PERMISSION_DENIED);
+        TxnRequest swap = parse("success { request_put { key: 'KEY' prev_kv: true } }", WRITE_ONLY);
+        assertThat(codeOf(() -> app.txn(swap))).isEqualTo(Status.Code.PERMISSION_DENIED);
         assertThat(codeOf(() -> app.put(put))).isEqualTo(Status.Code.OK);
 
         // The guard takes one of etcd's 128 operations, in either form.
