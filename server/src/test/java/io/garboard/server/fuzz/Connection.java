@@ -53,7 +53,7 @@ final class Connection implements AutoCloseable {
     private static final int FRAME_BYTES_MAX = 1 << 14;
     private static final int WINDOW_BYTES = 1 << 30;
     /** Far beyond the member's own timeouts, so that only a call that hangs reaches it. */
-    private static final int PATIENCE_MILLIS = 120_000;
+    static final int PATIENCE_MILLIS = 120_000;
 
     private final Socket socket;
     private final DataInputStream in;

@@ -65,8 +65,11 @@ class FuzzTest {
                         "--target_class=" + Campaign.class.getName(),
                         "--target_args=" + target + " " + directory,
                         "--instrumentation_includes=io.garboard.**:com.nimbusds.**",
-                        "--custom_hook_includes=io.garboard.**:com.nimbusds.**",
-                        "--instrumentation_excludes=io.garboard.etcd.rpc.**",
+                        "--instrumentation_excludes=io.garboard.etcd.**:io.garboard.core.peer.wire.**"
+                                + ":io.garboard.console.wire.**:io.garboard.core.command.**:io.garboard.server.**",
+                        // Coverage alone: hooks in every class make the start take minutes.
+                        "--trace=cov",
+                        "--custom_hook_includes=" + Draws.class.getName(),
                         // The first would report the connections on loopback, and the second fails in Netty's queues.
                         "--disabled_hooks=" + SANITIZERS + "ServerSideRequestForgery:" + SANITIZERS + "UnsafeSanitizer",
                         "--mutator_framework=false",

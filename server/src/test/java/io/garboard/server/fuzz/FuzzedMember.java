@@ -10,7 +10,6 @@ import io.garboard.etcd.rpc.AlarmMember;
 import io.garboard.etcd.rpc.AlarmResponse;
 import io.garboard.etcd.rpc.AuthRoleListResponse;
 import io.garboard.etcd.rpc.AuthUserListResponse;
-import io.garboard.etcd.rpc.AuthUserRevokeRoleRequest;
 import io.garboard.etcd.rpc.AuthenticateResponse;
 import io.garboard.etcd.rpc.MemberListResponse;
 import io.garboard.etcd.rpc.RangeResponse;
@@ -172,9 +171,17 @@ final class FuzzedMember implements AutoCloseable {
                 .getRevision();
     }
 
-    Connection client() throws IOException {
+    int clientPort() {
         String url = server.clientUrls().get(0);
-        client = renewed(client, Integer.parseInt(url.substring(url.lastIndexOf(':') + 1)));
+        return Integer.parseInt(url.substring(url.lastIndexOf(':') + 1));
+    }
+
+    int consolePort() {
+        return consolePort;
+    }
+
+    Connection client() throws IOException {
+        client = renewed(client, clientPort());
         return client;
     }
 
@@ -232,20 +239,26 @@ final class FuzzedMember implements AutoCloseable {
     }
 
     Response await(Connection connection) throws IOException {
-        Response response = connection.await();
+        return checked(connection.await());
+    }
+
+    Response checked(Response response) {
         findings.assertNone();
         assertThat(response.text()).doesNotContain("garboard: internal error");
         return response;
     }
 
-    /** Calls as root, repeats the call while the member is unavailable, and returns the response message. */
-    ByteString insist(String method, String requestText) throws Exception {
+    private Response callAsRoot(String method, String requestText) throws IOException {
         Rpc rpc = Rpc.named(method);
         DynamicMessage.Builder request = DynamicMessage.newBuilder(rpc.request());
         TextFormat.merge(requestText, request);
+        return call(rpc, List.of("token", rootToken), List.of(request.build().toByteArray()));
+    }
+
+    /** Calls as root, repeats the call while the member is unavailable, and returns the response message. */
+    ByteString insist(String method, String requestText) throws Exception {
         for (int attempt = 1; ; attempt++) {
-            Response response = call(
-                    rpc, List.of("token", rootToken), List.of(request.build().toByteArray()));
+            Response response = callAsRoot(method, requestText);
             String status = response.headers().getOrDefault("grpc-status", "14");
             if (!status.equals("14") || attempt == 600) {
                 assertThat(status).as("%s: %s", method, response.text()).isEqualTo("0");
@@ -261,14 +274,12 @@ final class FuzzedMember implements AutoCloseable {
         if (rpc.name().endsWith("/AuthDisable")) {
             insist("/AuthEnable", "");
         } else if (rpc.name().endsWith("/UserGrantRole")) {
-            var unused = call(
-                    Rpc.named("/UserRevokeRole"),
-                    List.of("token", rootToken),
-                    List.of(AuthUserRevokeRoleRequest.newBuilder()
-                            .setName("app")
-                            .setRole("root")
-                            .build()
-                            .toByteArray()));
+            var unused = callAsRoot("/UserRevokeRole", "name: 'app' role: 'root'");
+        } else if (rpc.name().matches(".*/(UserDelete|RoleDelete|.*Revoke.*)")) {
+            for (String line : USERS.lines().toList()) {
+                String[] parts = (line + " ").split(" +", 2);
+                var unused = callAsRoot(parts[0], parts[1]);
+            }
         } else if (rpc.name().endsWith("/Alarm")) {
             for (AlarmMember alarm :
                     AlarmResponse.parseFrom(insist("/Alarm", "")).getAlarmsList()) {

@@ -1,5 +1,12 @@
 package io.garboard.server.fuzz;
 
+import java.util.Map;
+import java.net.SocketTimeoutException;
+import java.net.SocketException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.io.IOException;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -72,12 +79,51 @@ final class JsonCalls {
             text.append(JsonTexts.of(new Messages(draws, member).of(rpc.request()), draws));
         }
         byte[] body = text.toString().getBytes(UTF_8);
-        Connection current = routes.equals(CONSOLE) ? member.console() : member.client();
-        current.open(headers);
-        current.data(draws.oneIn(4) ? draws.damaged(body) : body, true);
-        Response response = member.await(current);
+        if (draws.oneIn(4)) {
+            body = draws.damaged(body);
+        }
+        boolean isConsole = routes.equals(CONSOLE);
+        Response response;
+        if (draws.oneIn(4)) {
+            response = member.checked(overHttp1(isConsole ? member.consolePort() : member.clientPort(), headers, body, draws));
+        } else {
+            Connection connection = isConsole ? member.console() : member.client();
+            connection.open(headers);
+            connection.data(body, true);
+            response = member.await(connection);
+        }
         // The console reports whatever its tasks throw as "unavailable".
         assertThat(response.text()).doesNotContain("\"garboard: null", "\"garboard: Cannot ", "\"garboard: Index ");
         member.recoverFrom(rpc);
+    }
+
+    /** A line break in a drawn header would start another request, so it is left out. */
+    private static Response overHttp1(int port, List<String> headers, byte[] body, Draws draws) throws IOException {
+        StringBuilder head = new StringBuilder(headers.get(1) + " " + oneLine(headers.get(5)) + " HTTP/1.1\r\n");
+        head.append("host: localhost\r\nconnection: close\r\n");
+        for (int i = 8; i < headers.size(); i += 2) {
+            if (!headers.get(i).equals("content-length")) {
+                head.append(headers.get(i) + ": " + oneLine(headers.get(i + 1)) + "\r\n");
+            }
+        }
+        String text = new String(body, ISO_8859_1);
+        head.append(
+                draws.oneIn(2) && body.length > 0
+                        ? "transfer-encoding: chunked\r\n\r\n" + Integer.toHexString(body.length) + "\r\n" + text + "\r\n0\r\n\r\n"
+                        : "content-length: " + body.length + "\r\n\r\n" + text);
+        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
+            socket.setSoTimeout(Connection.PATIENCE_MILLIS);
+            socket.getOutputStream().write(head.toString().getBytes(ISO_8859_1));
+            return new Response(Map.of(), socket.getInputStream().readAllBytes());
+        } catch (SocketTimeoutException e) {
+            throw new AssertionError("a call does not end", e);
+        } catch (SocketException e) {
+            // The member has refused the request before reading all of it.
+            return new Response(Map.of(), new byte[0]);
+        }
+    }
+
+    private static String oneLine(String text) {
+        return text.replaceAll("[\r\n]", "");
     }
 }

@@ -1,5 +1,6 @@
 package io.garboard.server.fuzz;
 
+import java.util.Base64;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
@@ -29,7 +30,7 @@ record Messages(Draws draws, FuzzedMember member) {
             "\0",
             "");
 
-    private static final List<String> NAMES = List.of("app", "root", "other", "", "3.5", "3.6.0", "YQ==");
+    private static final List<String> NAMES = List.of("app", "root", "other", "", "3.5", "3.6.0", "YQ==", Base64.getEncoder().encodeToString(("$2$04$" + "a".repeat(53)).getBytes(UTF_8)));
 
     DynamicMessage of(Descriptor type) {
         return of(type, 0);
