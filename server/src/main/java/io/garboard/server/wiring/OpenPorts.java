@@ -19,11 +19,11 @@ public final class OpenPorts {
     /** @param hasUsers whether authentication is enabled */
     public static List<Problem> of(ProxyFlags flags, boolean hasUsers) {
         List<Problem> found = new ArrayList<>();
-        if (flags.demandsClientCertificates() && !hasUsers) {
+        if (flags.demandsClientCertificates()) {
             Stream.concat(flags.api().clientUrls().stream(), flags.api().httpUrls().stream())
                     .filter(url -> url.scheme() == ListenUrl.Scheme.HTTP)
                     .map(url -> ProblemCode.CLIENT_PORT_OPEN
-                            .of("Clients need a certificate, but " + url + " gives anyone full access without one")
+                            .of("Clients need a certificate, but " + url + " takes anyone without one")
                             .about(url.toString()))
                     .forEach(found::add);
         }

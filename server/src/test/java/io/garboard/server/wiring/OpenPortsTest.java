@@ -20,7 +20,7 @@ class OpenPortsTest {
     @CsvSource(delimiter = '|', textBlock = """
             CLIENT_TLS                                                                        | false | ''
             CLIENT_TLS --listen-client-http-urls=http://127.0.0.1:2                           | false | client_port_open
-            CLIENT_TLS --listen-client-http-urls=http://127.0.0.1:2                           | true  | ''
+            CLIENT_TLS --listen-client-http-urls=http://127.0.0.1:2                           | true  | client_port_open
             CLIENT_TLS --listen-client-http-urls=unix://socket                                | false | ''
             --client-cert-auth                                                                | false | client_port_open
             --listen-peer-urls=http://0.0.0.0:3                                               | false | ''

@@ -74,7 +74,7 @@ class OpenDoorsTest {
                 "--cert-file=" + certificates.path("server.crt"),
                 "--key-file=" + certificates.path("server.key"),
                 "--trusted-ca-file=" + certificates.path("ca.crt"))) {
-            awaitStatus(server, "127.0.0.1:" + server.clientPort() + " gives anyone full access");
+            awaitStatus(server, "127.0.0.1:" + server.clientPort() + " takes anyone");
         }
     }
 
