@@ -58,7 +58,8 @@ final class PermissionRepair {
 
     private static void repair(AuthService auth, String role, Permission unknown, List<Permission> all)
             throws IOException {
-        // etcd can store a range several times. What the valid copies grant must stay.
+        // etcd can store a range several times. What the valid copies grant is granted again. That takes
+        // several commands, so a crash or another member's repair can drop it: the log has what to grant then.
         List<Permission.Type> valid = all.stream()
                 .filter(copy -> copy.getKey().equals(unknown.getKey())
                         && copy.getRangeEnd().equals(unknown.getRangeEnd())
@@ -67,11 +68,12 @@ final class PermissionRepair {
                 .distinct()
                 .toList();
         LOG.warn(
-                "revoking a permission of the unknown type {}, which grants nothing on etcd: role={} key={} rangeEnd={}",
+                "revoking a permission of the unknown type {}, which grants nothing on etcd: role={} key={} rangeEnd={} typesToKeep={}",
                 unknown.getPermTypeValue(),
                 TextFormat.escapeBytes(ByteString.copyFromUtf8(role)),
                 TextFormat.escapeBytes(unknown.getKey()),
-                TextFormat.escapeBytes(unknown.getRangeEnd()));
+                TextFormat.escapeBytes(unknown.getRangeEnd()),
+                valid);
         AuthRoleRevokePermissionRequest revocation = AuthRoleRevokePermissionRequest.newBuilder()
                 .setRole(role)
                 .setKey(unknown.getKey())
