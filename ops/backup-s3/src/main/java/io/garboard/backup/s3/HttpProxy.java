@@ -7,6 +7,8 @@ import java.net.ProxySelector;
 import java.net.URI;
 import java.util.Map;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import software.amazon.awssdk.core.exception.SdkClientException;
 import software.amazon.awssdk.http.ExecutableHttpRequest;
 import software.amazon.awssdk.http.HttpExecuteRequest;
 import software.amazon.awssdk.http.SdkHttpClient;
@@ -30,7 +32,15 @@ final class HttpProxy implements SdkHttpClient.Builder<HttpProxy> {
         ProxyConfiguration properties = fromProperties(endpoint);
         Optional<ProxyVariables> variables =
                 properties.host() == null ? ProxyVariables.read(environment, endpoint.getScheme()) : Optional.empty();
-        return variables.isPresent() ? new HttpProxy(client, variables.get()) : client.proxyConfiguration(properties);
+        if (variables.isEmpty()) {
+            return client.proxyConfiguration(properties);
+        }
+        ProxyVariables found = variables.get();
+        // An unusable proxy, such as a SOCKS one, is an error only if it is needed. NO_PROXY is matched per request.
+        if (found.proxy() == null && !found.hasExceptions() && found.covers(endpoint.getHost(), endpoint.getPort())) {
+            throw new IOException(found.unusable(endpoint.getHost()));
+        }
+        return new HttpProxy(client, found);
     }
 
     /** Reads the proxy from system properties. The SDK ignores {@code https.proxyHost}, so this asks the JVM too. */
@@ -51,6 +61,9 @@ final class HttpProxy implements SdkHttpClient.Builder<HttpProxy> {
                 ProxyConfiguration.builder().useEnvironmentVariableValues(false).useSystemPropertyValues(false);
         SdkHttpClient direct = client.proxyConfiguration(proxy.build()).buildWithDefaults(defaults);
         URI url = variables.proxy();
+        if (url == null) {
+            return new Routing(variables, direct, null);
+        }
         proxy.endpoint(URI.create(url.getScheme() + "://" + url.getHost() + ":" + url.getPort()));
         if (url.getUserInfo() != null) {
             String[] user = url.getUserInfo().split(":", 2);
@@ -61,20 +74,29 @@ final class HttpProxy implements SdkHttpClient.Builder<HttpProxy> {
     }
 
     /** Decides per request whether to use the proxy, since the SDK derives the host name from bucket and region. */
-    private record Routing(ProxyVariables variables, SdkHttpClient direct, SdkHttpClient proxied)
-            implements SdkHttpClient {
+    private record Routing(
+            ProxyVariables variables,
+            SdkHttpClient direct,
+            @Nullable SdkHttpClient proxied) implements SdkHttpClient {
 
         @Override
         public ExecutableHttpRequest prepareRequest(HttpExecuteRequest request) {
-            boolean isCovered = variables.covers(
-                    request.httpRequest().host(), request.httpRequest().port());
-            return (isCovered ? proxied : direct).prepareRequest(request);
+            String host = request.httpRequest().host();
+            if (!variables.covers(host, request.httpRequest().port())) {
+                return direct.prepareRequest(request);
+            }
+            if (proxied == null) {
+                throw SdkClientException.create(variables.unusable(host));
+            }
+            return proxied.prepareRequest(request);
         }
 
         @Override
         public void close() {
             try (direct) {
-                proxied.close();
+                if (proxied != null) {
+                    proxied.close();
+                }
             }
         }
     }

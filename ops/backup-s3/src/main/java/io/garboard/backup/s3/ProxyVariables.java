@@ -1,6 +1,5 @@
 package io.garboard.backup.s3;
 
-import java.io.IOException;
 import java.math.BigInteger;
 import java.net.InetAddress;
 import java.net.URI;
@@ -11,22 +10,24 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The variables HTTPS_PROXY, HTTP_PROXY and NO_PROXY, in upper or lower case. The AWS SDK ignores HTTPS_PROXY, and
  * supports neither subdomains nor CIDR blocks in NO_PROXY. Immutable.
  *
- * @param proxy an {@code http} or {@code https} URL with a port
+ * @param name the variable that names the proxy
+ * @param proxy an {@code http} or {@code https} URL with a port; null if the variable holds anything else
  * @param exceptions the entries of NO_PROXY
  */
-record ProxyVariables(URI proxy, List<String> exceptions) {
+record ProxyVariables(String name, @Nullable URI proxy, List<String> exceptions) {
 
     /** Matches the IP literals that {@link InetAddress#getByName} parses without a DNS lookup. */
     private static final Pattern IP_ADDRESS =
             Pattern.compile("((25[0-5]|2[0-4]\\d|1?\\d?\\d)(\\.(?!$)|$)){4}|\\[[0-9a-f.]*:[0-9a-f:.]*]");
 
     /** Reads the proxy variables. Returns empty if no proxy is set for endpoints of this scheme. */
-    static Optional<ProxyVariables> read(Map<String, String> environment, String scheme) throws IOException {
+    static Optional<ProxyVariables> read(Map<String, String> environment, String scheme) {
         // For compatibility with earlier releases, https endpoints fall back to HTTP_PROXY.
         String name =
                 scheme.equals("https") && !variable(environment, "HTTPS_PROXY").isEmpty()
@@ -37,7 +38,8 @@ record ProxyVariables(URI proxy, List<String> exceptions) {
             return Optional.empty();
         }
         return Optional.of(new ProxyVariables(
-                url(name, value.contains("://") ? value : "http://" + value),
+                name,
+                url(value.contains("://") ? value : "http://" + value),
                 List.of(variable(environment, "NO_PROXY")
                         .toLowerCase(Locale.ROOT)
                         .split("[,\\s]+"))));
@@ -50,7 +52,7 @@ record ProxyVariables(URI proxy, List<String> exceptions) {
                 : value;
     }
 
-    private static URI url(String name, String value) throws IOException {
+    private static @Nullable URI url(String value) {
         try {
             URI url = new URI(value);
             if (url.getHost() != null && List.of("http", "https").contains(url.getScheme())) {
@@ -58,20 +60,30 @@ record ProxyVariables(URI proxy, List<String> exceptions) {
                 return url.getPort() > 0 ? url : new URI(url.getScheme() + "://" + url.getRawAuthority() + ":" + port);
             }
         } catch (URISyntaxException e) {
-            // Not passed on as the cause: its message quotes the URL, which may contain a password.
+            // Not reported: its message quotes the URL, which may contain a password.
         }
-        throw new IOException(name + " is not the URL of an HTTP proxy (expected: as in http://proxy.example.com:3128,"
-                + " with special characters of a password percent-encoded)");
+        return null;
+    }
+
+    /** Returns the error for a request that must go through a proxy whose URL is not usable. */
+    String unusable(String host) {
+        return name + " is not the URL of an HTTP proxy (expected: as in http://proxy.example.com:3128,"
+                + " with special characters of a password percent-encoded). Correct it, or add " + host
+                + " to NO_PROXY";
+    }
+
+    boolean hasExceptions() {
+        return exceptions.stream().anyMatch(entry -> !entry.isEmpty());
     }
 
     /** Whether requests to this server go through the proxy. As in Go, those to loopback never do. */
     boolean covers(String host, int port) {
-        String name = bracketed(host.toLowerCase(Locale.ROOT));
-        if (name.equals("localhost")
-                || address(name).filter(InetAddress::isLoopbackAddress).isPresent()) {
+        String server = bracketed(host.toLowerCase(Locale.ROOT));
+        if (server.equals("localhost")
+                || address(server).filter(InetAddress::isLoopbackAddress).isPresent()) {
             return false;
         }
-        return exceptions.stream().noneMatch(entry -> matches(entry, name, port));
+        return exceptions.stream().noneMatch(entry -> matches(entry, server, port));
     }
 
     private static boolean matches(String entry, String host, int port) {
@@ -110,6 +122,6 @@ record ProxyVariables(URI proxy, List<String> exceptions) {
 
     @Override
     public String toString() {
-        return "proxy " + proxy.getHost() + ":" + proxy.getPort();
+        return proxy == null ? name : "proxy " + proxy.getHost() + ":" + proxy.getPort();
     }
 }

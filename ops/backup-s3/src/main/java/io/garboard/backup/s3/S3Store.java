@@ -6,13 +6,17 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.file.NoSuchFileException;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import software.amazon.awssdk.core.exception.ApiCallTimeoutException;
+import software.amazon.awssdk.core.exception.SdkClientException;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.InvalidObjectStateException;
+import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
 import software.amazon.awssdk.services.s3.model.NoSuchKeyException;
 import software.amazon.awssdk.services.s3.model.S3Object;
 
@@ -93,24 +97,31 @@ record S3Store(RegionalClient s3, String bucket, String prefix, UploadEncryption
                                 .map(S3Object::key));
     }
 
+    /** Whether this is an S3 Express directory bucket. */
+    boolean isDirectoryBucket() {
+        return bucket.endsWith("--x-s3");
+    }
+
     @Override
     public List<StoredFile> list() throws IOException {
         String listed = listedPrefix();
-        return call(
-                "its objects cannot be listed", client -> client
-                        .listObjectsV2Paginator(
-                                request -> request.bucket(bucket).prefix(listed).delimiter("/"))
-                        .contents()
-                        .stream()
-                        .map(object -> new StoredFile(object.key().substring(listed.length()), object.size()))
-                        .filter(file -> !file.name().contains("/"))
-                        .toList());
+        return call("its objects cannot be listed", client -> {
+            List<StoredFile> files = new ArrayList<>();
+            for (var response : client.listObjectsV2Paginator(
+                    request -> request.bucket(bucket).prefix(listed).delimiter("/"))) {
+                requireContinuable(response);
+                files.addAll(withoutFolders(files(response, listed)));
+            }
+            // Directory buckets do not sort their listings.
+            files.sort(Comparator.comparing(StoredFile::name));
+            return files;
+        });
     }
 
     @Override
     public Page listAfter(String name) throws IOException {
-        // S3 Express directory buckets neither sort their listings nor support start-after.
-        if (bucket.endsWith("--x-s3")) {
+        // Directory buckets do not support start-after.
+        if (isDirectoryBucket()) {
             return BackupStore.super.listAfter(name);
         }
         String listed = listedPrefix();
@@ -120,23 +131,43 @@ record S3Store(RegionalClient s3, String bucket, String prefix, UploadEncryption
                     .prefix(listed)
                     .delimiter("/")
                     .startAfter(name.isEmpty() ? null : listed + name))) {
-                List<StoredFile> files = response.contents().stream()
-                        .map(object -> new StoredFile(object.key().substring(listed.length()), object.size()))
-                        // Some servers ignore start-after.
+                // Some servers ignore start-after.
+                List<StoredFile> files = files(response, listed).stream()
                         .filter(file -> file.name().compareTo(name) > 0)
                         .toList();
                 if (!files.isEmpty()) {
+                    boolean hasMore = Boolean.TRUE.equals(response.isTruncated()) || hasToken(response);
                     return new Page(
-                            files.stream()
-                                    .filter(file -> !file.name().contains("/"))
-                                    .toList(),
-                            Boolean.TRUE.equals(response.isTruncated())
-                                    ? files.get(files.size() - 1).name()
-                                    : "");
+                            withoutFolders(files),
+                            hasMore ? files.get(files.size() - 1).name() : "");
                 }
+                requireContinuable(response);
             }
             return new Page(List.of(), "");
         });
+    }
+
+    private static List<StoredFile> files(ListObjectsV2Response response, String listedPrefix) {
+        return response.contents().stream()
+                .map(object -> new StoredFile(object.key().substring(listedPrefix.length()), object.size()))
+                .toList();
+    }
+
+    private static List<StoredFile> withoutFolders(List<StoredFile> files) {
+        return files.stream().filter(file -> !file.name().contains("/")).toList();
+    }
+
+    private static boolean hasToken(ListObjectsV2Response response) {
+        return response.nextContinuationToken() != null
+                && !response.nextContinuationToken().isEmpty();
+    }
+
+    /** Fails on a truncated page without a continuation token, which the SDK would take for the last one. */
+    private static void requireContinuable(ListObjectsV2Response response) {
+        if (Boolean.TRUE.equals(response.isTruncated()) && !hasToken(response)) {
+            throw SdkClientException.create("the server cuts the listing off, and gives no continuation token."
+                    + " Use a server that supports ListObjectsV2, or copy the files to a directory store");
+        }
     }
 
     @Override

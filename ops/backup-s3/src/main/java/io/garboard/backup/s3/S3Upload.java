@@ -3,19 +3,23 @@ package io.garboard.backup.s3;
 import io.garboard.spi.backup.BackupStore;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
+import java.util.zip.CRC32;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.core.sync.RequestBody;
+import software.amazon.awssdk.services.s3.model.ChecksumAlgorithm;
 import software.amazon.awssdk.services.s3.model.CompletedPart;
 
 /**
  * Uploads one object of unknown length, as a multipart upload if it exceeds one part. The object appears on commit.
- * Each part is sent with its MD5, which buckets with object lock require, and which every server verifies.
+ * Each part is sent with its MD5, which buckets with object lock require, and which every server verifies. Directory
+ * buckets refuse an MD5, and get a CRC32.
  */
 final class S3Upload extends BackupStore.NewFile {
 
@@ -64,7 +68,8 @@ final class S3Upload extends BackupStore.NewFile {
                             request -> request.bucket(store.bucket())
                                     .key(key)
                                     .serverSideEncryption(store.encryption().algorithm())
-                                    .ssekmsKeyId(store.encryption().kmsKeyId()))
+                                    .ssekmsKeyId(store.encryption().kmsKeyId())
+                                    .checksumAlgorithm(store.isDirectoryBucket() ? ChecksumAlgorithm.CRC32 : null))
                     .uploadId());
             uploadId = upload;
         }
@@ -75,10 +80,15 @@ final class S3Upload extends BackupStore.NewFile {
                                 .key(key)
                                 .uploadId(id)
                                 .partNumber(number)
-                                .contentMD5(md5()),
+                                .contentMD5(md5())
+                                .checksumCRC32(crc32()),
                         content())
                 .eTag());
-        parts.add(CompletedPart.builder().partNumber(number).eTag(etag).build());
+        parts.add(CompletedPart.builder()
+                .partNumber(number)
+                .eTag(etag)
+                .checksumCRC32(crc32())
+                .build());
         length = 0;
     }
 
@@ -87,7 +97,22 @@ final class S3Upload extends BackupStore.NewFile {
                 () -> new ByteArrayInputStream(part, 0, length), length, "application/octet-stream");
     }
 
-    private String md5() {
+    private @Nullable String crc32() {
+        if (!store.isDirectoryBucket()) {
+            return null;
+        }
+        CRC32 crc = new CRC32();
+        crc.update(part, 0, length);
+        return Base64.getEncoder()
+                .encodeToString(ByteBuffer.allocate(Integer.BYTES)
+                        .putInt((int) crc.getValue())
+                        .array());
+    }
+
+    private @Nullable String md5() {
+        if (store.isDirectoryBucket()) {
+            return null;
+        }
         try {
             MessageDigest md5 = MessageDigest.getInstance("MD5");
             md5.update(part, 0, length);
@@ -107,7 +132,8 @@ final class S3Upload extends BackupStore.NewFile {
                                     .key(key)
                                     .serverSideEncryption(store.encryption().algorithm())
                                     .ssekmsKeyId(store.encryption().kmsKeyId())
-                                    .contentMD5(md5()),
+                                    .contentMD5(md5())
+                                    .checksumCRC32(crc32()),
                             content()));
             return;
         }

@@ -109,11 +109,38 @@ class HttpProxyTest {
     }
 
     @Test
-    void aMalformedValueIsNotQuoted() {
-        assertThatThrownBy(() -> ProxyVariables.read(Map.of("HTTPS_PROXY", "http://me:top secret@proxy"), "https"))
+    void aMalformedValueIsNotQuoted(@TempDir Path directory) {
+        assertThatThrownBy(() -> open(
+                        directory, Map.of("HTTPS_PROXY", "http://me:top secret@proxy"), "https://s3.invalid", "true"))
                 .hasMessageContaining("HTTPS_PROXY")
                 .hasMessageNotContaining("secret")
                 .hasNoCause();
+    }
+
+    @Test
+    void aSocksProxyThatIsNotNeededIsNoError(@TempDir Path directory) throws IOException {
+        String socks = "socks5://127.0.0.1:1080";
+        open(directory, Map.of("HTTPS_PROXY", socks, "NO_PROXY", ".invalid"), "https://s3.invalid", "true")
+                .close();
+        try (ScriptedServer server = new ScriptedServer(exchange -> exchange.respond(204, "none", 0, ""));
+                BackupStore store =
+                        open(directory, Map.of("HTTP_PROXY", socks), "http://127.0.0.1:" + server.port(), "true")) {
+            store.delete("a");
+        }
+    }
+
+    @Test
+    void aSocksProxyThatIsNeededIsNeverBypassed(@TempDir Path directory) throws IOException {
+        try (BackupStore store = open(
+                directory,
+                Map.of("HTTPS_PROXY", "socks5://me:secret@127.0.0.1:1080", "NO_PROXY", ".test"),
+                "https://s3.invalid",
+                "true")) {
+            assertThatThrownBy(() -> store.delete("a"))
+                    .isInstanceOf(IOException.class)
+                    .hasMessageContainingAll("HTTPS_PROXY", "add s3.invalid to NO_PROXY")
+                    .hasMessageNotContaining("secret");
+        }
     }
 
     @ParameterizedTest

@@ -6,10 +6,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.garboard.spi.backup.ArchivedFileException;
 import io.garboard.spi.backup.BackupStore;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -101,6 +104,83 @@ final class S3RequestsTest {
                     .containsExactly(new BackupStore.StoredFile("b", 1))
                     .isEqualTo(store.listAfter("").files());
             assertThat(seen).hasSize(4).allMatch(request -> request.contains("delimiter=%2F"));
+        }
+    }
+
+    private static void list(ScriptedServer.Exchange exchange, String more, String... keys) throws IOException {
+        String body = Stream.of(keys)
+                .map(key -> "<Contents><Key>" + key + "</Key><Size>1</Size></Contents>")
+                .collect(Collectors.joining("", "<ListBucketResult>" + more, "</ListBucketResult>"));
+        exchange.respond(200, "x", body.length(), body);
+    }
+
+    /** A server that knows only the first version of listings. */
+    @Test
+    void aListingThatIsCutOffFails() throws Exception {
+        try (ScriptedServer server =
+                        new ScriptedServer(exchange -> list(exchange, "<IsTruncated>true</IsTruncated>", "a", "b"));
+                BackupStore store = server.openStore(directory, Map.of())) {
+            assertThat(store.listAfter("").resumeAfter()).isEqualTo("b");
+            assertThatThrownBy(() -> store.listAfter("b"))
+                    .isInstanceOf(IOException.class)
+                    .hasMessageContaining("ListObjectsV2");
+            assertThatThrownBy(store::list).isInstanceOf(IOException.class).hasMessageContaining("ListObjectsV2");
+        }
+    }
+
+    @Test
+    void aTokenAloneMeansThatMorePagesFollow() throws Exception {
+        try (ScriptedServer server = new ScriptedServer(
+                        exchange -> list(exchange, "<NextContinuationToken>t</NextContinuationToken>", "a"));
+                BackupStore store = server.openStore(directory, Map.of())) {
+            assertThat(store.listAfter("").resumeAfter()).isEqualTo("a");
+        }
+    }
+
+    private void serveDirectoryBucket(ScriptedServer.Exchange exchange) throws IOException {
+        String request = exchange.head().get(0);
+        String body = "<Result><UploadId>1</UploadId></Result>";
+        if (request.contains("session")) {
+            body = "<CreateSessionResult><Credentials><AccessKeyId>a</AccessKeyId><SecretAccessKey>b</SecretAccessKey>"
+                    + "<SessionToken>c</SessionToken><Expiration>9999-01-01T00:00:00Z</Expiration></Credentials></CreateSessionResult>";
+        } else if (request.startsWith("GET")) {
+            list(exchange, "", "b", "a");
+            return;
+        } else if (exchange.header("Content-MD5").isPresent()) {
+            refuse(exchange, 501, "NotImplemented");
+            return;
+        } else if (request.startsWith("PUT")) {
+            seen.add(exchange.header("x-amz-checksum-crc32").orElse("none"));
+            body = "";
+        } else if (request.contains("uploads")) {
+            seen.add(exchange.header("x-amz-checksum-algorithm").orElse("none"));
+        }
+        exchange.respond(200, "x", body.length(), body);
+    }
+
+    @Test
+    void aDirectoryBucketGetsACrcAndItsListingIsSorted() throws Exception {
+        try (ScriptedServer server = new ScriptedServer(this::serveDirectoryBucket);
+                BackupStore store =
+                        server.openStore(directory, Map.of("bucket", "b--use1-az4--x-s3", "region", "us-east-1"))) {
+            // A small file, and one whose second part is the same.
+            for (int zeros : new int[] {0, 16 << 20}) {
+                try (BackupStore.NewFile file = store.create("a")) {
+                    file.write(new byte[zeros]);
+                    file.write("123456789".getBytes(StandardCharsets.US_ASCII));
+                    file.commit();
+                }
+            }
+
+            // CRC-32's check value is cbf43926.
+            assertThat(seen)
+                    .hasSize(4)
+                    .startsWith("y/Q5Jg==", "CRC32")
+                    .endsWith("y/Q5Jg==")
+                    .doesNotContain("none");
+            assertThat(store.listAfter("").files())
+                    .extracting(BackupStore.StoredFile::name)
+                    .containsExactly("a", "b");
         }
     }
 
