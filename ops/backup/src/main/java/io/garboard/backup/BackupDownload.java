@@ -135,16 +135,20 @@ final class BackupDownload implements AutoCloseable {
 
     private Fetched fetch(BackupFile file) throws IOException {
         return Evidence.read(store, file, stored -> {
-            // Leave the underlying stream open: after a failure, Evidence.read drains it to count its bytes.
-            try (InputStream in = new GZIPInputStream(stored, 1 << 16) {
-                @Override
-                public void close() {
-                    inf.end();
-                }
-            }) {
+            try (InputStream in = decompressing(stored)) {
                 return opener.open(file.name(), in);
             }
         });
+    }
+
+    /** Leaves {@code stored} open on close: after a failure, {@link Evidence#read} drains it to count its bytes. */
+    static InputStream decompressing(InputStream stored) throws IOException {
+        return new GZIPInputStream(stored, 1 << 16) {
+            @Override
+            public void close() {
+                inf.end();
+            }
+        };
     }
 
     /** Copies the content to a temporary file and opens it. Closing the returned state frees the disk space. */

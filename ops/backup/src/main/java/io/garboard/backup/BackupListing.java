@@ -45,6 +45,9 @@ public final class BackupListing {
         Collections.reverse(lineages);
         Set<String> heads =
                 catalog.heads().stream().map(StoredLineage::timeline).collect(Collectors.toSet());
+        catalog.hiddenAfterAll()
+                .describe()
+                .ifPresent(text -> warnings.accept("the store's newest state is not listed: " + text));
         for (StoredLineage lineage : lineages) {
             boolean isHead = heads.contains(lineage.timeline());
             for (StoredLineage range : ranges(lineage)) {

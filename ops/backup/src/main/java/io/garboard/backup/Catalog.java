@@ -1,7 +1,6 @@
 package io.garboard.backup;
 
 import io.garboard.spi.backup.BackupStore;
-import io.garboard.spi.backup.BackupStore.StoredFile;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -17,7 +16,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** The parsed listing of a backup store, which groups the files into {@link StoredLineage}s. Immutable. */
-public record Catalog(List<BackupFile> files, List<Proof> proofs, List<TimelineLink> links) {
+public record Catalog(List<BackupFile> files, List<Proof> proofs, List<TimelineLink> links, HiddenBackups hidden) {
     public Catalog {
         files = files.stream().sorted().toList();
         proofs = proofs.stream()
@@ -26,33 +25,29 @@ public record Catalog(List<BackupFile> files, List<Proof> proofs, List<TimelineL
         links = List.copyOf(links);
     }
 
+    public Catalog(List<BackupFile> files, List<Proof> proofs, List<TimelineLink> links) {
+        this(files, proofs, links, HiddenBackups.NONE);
+    }
+
     /** Lists the whole store. Files with unrecognized names are ignored. */
     public static Catalog read(BackupStore store) throws IOException {
         List<BackupFile> files = new ArrayList<>();
-        Builder catalog = new Builder(files::add);
-        StoreListing.forEach(store, "", StoreListing.END, catalog::add);
-        return catalog.build(files);
+        return new Builder(files::add).list(store, "").build(files);
     }
 
     /** Lists the whole store, and collapses runs of change files into {@linkplain Outline spans} to save memory. */
-    static Catalog outline(BackupStore store) throws IOException {
-        return outline(store, file -> {});
-    }
-
-    /** Lists the whole store as an {@link Outline}, and passes every stored file to {@code visitor}. */
-    public static Catalog outline(BackupStore store, Consumer<StoredFile> visitor) throws IOException {
-        return outline(store, "", visitor);
+    public static Catalog outline(BackupStore store) throws IOException {
+        return outline(store, "");
     }
 
     /** Lists the files that are dated at or after {@code time}, as an {@link Outline}. */
     static Catalog since(BackupStore store, Instant time) throws IOException {
-        return outline(store, BackupFile.text(time), file -> {});
+        return outline(store, BackupFile.text(time));
     }
 
-    private static Catalog outline(BackupStore store, String after, Consumer<StoredFile> visitor) throws IOException {
+    private static Catalog outline(BackupStore store, String after) throws IOException {
         Outline outline = new Outline();
-        Builder catalog = new Builder(outline::add);
-        StoreListing.forEach(store, after, StoreListing.END, visitor.andThen(catalog::add));
+        Builder catalog = new Builder(outline::add).list(store, after);
         return catalog.build(outline.finish()).expandForks(store);
     }
 
@@ -91,14 +86,14 @@ public record Catalog(List<BackupFile> files, List<Proof> proofs, List<TimelineL
 
     private Catalog expand(BackupStore store, Predicate<BackupFile> wanted) throws IOException {
         return files.stream().filter(BackupFile::isSpan).anyMatch(wanted)
-                ? new Catalog(Evidence.callOrOutage(() -> Outline.expand(store, files, wanted)), proofs, links)
+                ? new Catalog(Evidence.callOrOutage(() -> Outline.expand(store, files, wanted)), proofs, links, hidden)
                 : this;
     }
 
     static Catalog of(BackupStore.Page page) {
         List<BackupFile> files = new ArrayList<>();
         Builder catalog = new Builder(files::add);
-        page.files().forEach(catalog::add);
+        page.files().forEach(file -> catalog.add(file.name()));
         return catalog.build(files);
     }
 
@@ -110,15 +105,30 @@ public record Catalog(List<BackupFile> files, List<Proof> proofs, List<TimelineL
         private final Map<BackupFile.LineageLabel, BackupFile.LineageLabel> lineages = new HashMap<>();
         private final Map<String, String> timelines = new HashMap<>();
         private final Map<BackupFile.Keys, BackupFile.Keys> keys = new HashMap<>();
+        private HiddenBackups hidden = HiddenBackups.NONE;
 
         Builder(Consumer<BackupFile> files) {
             this.files = files;
         }
 
-        void add(StoredFile stored) {
-            BackupFile.parse(stored.name()).map(this::shared).ifPresentOrElse(files, () -> {
-                Proof.parse(stored.name()).ifPresent(proofs::add);
-                TimelineLink.parse(stored.name()).ifPresent(links::add);
+        Builder list(BackupStore store, String after) throws IOException {
+            boolean hasKey = store instanceof EncryptedStore;
+            HiddenBackups.Builder others = new HiddenBackups.Builder();
+            StoreListing.forEach(EncryptedStore.underlying(store), after, StoreListing.END, stored -> {
+                if (EncryptedStore.isEncrypted(stored) == hasKey) {
+                    add(EncryptedStore.plainName(stored));
+                } else {
+                    others.add(EncryptedStore.plainName(stored));
+                }
+            });
+            hidden = others.build(!hasKey);
+            return this;
+        }
+
+        void add(String name) {
+            BackupFile.parse(name).map(this::shared).ifPresentOrElse(files, () -> {
+                Proof.parse(name).ifPresent(proofs::add);
+                TimelineLink.parse(name).ifPresent(links::add);
             });
         }
 
@@ -135,7 +145,7 @@ public record Catalog(List<BackupFile> files, List<Proof> proofs, List<TimelineL
         }
 
         Catalog build(List<BackupFile> collected) {
-            return new Catalog(collected, proofs, links);
+            return new Catalog(collected, proofs, links, hidden);
         }
     }
 
@@ -144,12 +154,25 @@ public record Catalog(List<BackupFile> files, List<Proof> proofs, List<TimelineL
     }
 
     Catalog only(Predicate<BackupFile> wanted) {
-        return new Catalog(files.stream().filter(wanted).toList(), proofs, links);
+        return new Catalog(files.stream().filter(wanted).toList(), proofs, links, hidden);
     }
 
     Catalog with(TimelineLink link) {
         return new Catalog(
-                files, proofs, Stream.concat(links.stream(), Stream.of(link)).toList());
+                files, proofs, Stream.concat(links.stream(), Stream.of(link)).toList(), hidden);
+    }
+
+    /** Returns the hidden backups that are newer than this file. */
+    public HiddenBackups hiddenAfter(BackupFile file) {
+        return hidden.after(file, links);
+    }
+
+    /** Returns the hidden backups that are newer than every readable one. */
+    public HiddenBackups hiddenAfterAll() {
+        return heads().stream()
+                .findFirst()
+                .map(head -> hiddenAfter(head.last()))
+                .orElse(hidden);
     }
 
     /** Returns the timeline and all timelines that it continues or, as after a restore, replaces. */

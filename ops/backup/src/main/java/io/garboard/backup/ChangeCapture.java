@@ -3,6 +3,8 @@ package io.garboard.backup;
 import com.google.protobuf.ByteString;
 import io.garboard.backup.ChangeSpool.Position;
 import io.garboard.backup.ChangeSpool.QueuedFile;
+import io.garboard.core.backup.Workspace.NoSpaceException;
+import java.io.FilterOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -17,6 +19,9 @@ import java.util.concurrent.atomic.AtomicLong;
  * down. Confined to one thread, except for {@link #request}.
  */
 final class ChangeCapture {
+
+    private static final long SMALL_FILE_BYTES = 1 << 20;
+    private static final long FREE_BYTES_MIN = 32L << 20;
 
     private final SavedMember member;
     private final ChangeSpool spool;
@@ -38,8 +43,9 @@ final class ChangeCapture {
     }
 
     void step() throws IOException, InterruptedException {
-        Position from = spool.position();
         Instant now = clock.instant();
+        spool.yieldSpace(now);
+        Position from = spool.position();
         if (from == null
                 || (!interval.isOver(every, now)
                         && requestedRevision.get() <= from.file().revision())) {
@@ -47,15 +53,20 @@ final class ChangeCapture {
         }
         // Do a linearizable read first, so that the captured state includes every write acknowledged by now.
         var unused = member.revision();
-        try (MemberState state = MemberState.after(member.service(), from.file().revision())) {
-            if (state.isCompacted()) {
-                spool.discardAfterGap("they were compacted before they could be read");
-            } else if (!from.timeline().isLatestIn(state.info().lineage())) {
-                return;
-            } else if (spool.isChanged(from, state.revision(), state.info())) {
-                write(from, state, now);
-            } else {
-                spool.unchanged(from, now);
+        for (; from != null; from = spool.position()) {
+            try (MemberState state =
+                    MemberState.after(member.service(), from.file().revision())) {
+                if (state.isCompacted()) {
+                    spool.compacted(from);
+                    continue;
+                } else if (!from.timeline().isLatestIn(state.info().lineage())) {
+                    return;
+                } else if (spool.isChanged(from, state.revision(), state.info())) {
+                    write(from, state, now);
+                } else {
+                    spool.unchanged(from, now);
+                }
+                break;
             }
         }
         interval.begin(now);
@@ -67,7 +78,7 @@ final class ChangeCapture {
         boolean done = false;
         try {
             ByteString sha256;
-            try (OutputStream out = Files.newOutputStream(path)) {
+            try (OutputStream out = new SparingStream(Files.newOutputStream(path))) {
                 sha256 = state.writeTo(out);
             }
             if (from.timeline().mark(file, sha256)) {
@@ -77,10 +88,30 @@ final class ChangeCapture {
                         state.info().digest());
                 done = true;
             }
+        } catch (NoSpaceException e) {
+            spool.discardAfterGap(String.valueOf(e.getMessage()));
         } finally {
             if (!done) {
                 Files.deleteIfExists(path);
             }
+        }
+    }
+
+    /** Fails before a single large change file fills the member's volume. */
+    private final class SparingStream extends FilterOutputStream {
+        private long count;
+
+        SparingStream(OutputStream file) {
+            super(file);
+        }
+
+        @Override
+        public void write(byte[] bytes, int offset, int length) throws IOException {
+            count += length;
+            if (count > SMALL_FILE_BYTES && spool.freeBytes() < FREE_BYTES_MIN) {
+                throw new NoSpaceException("their file would fill the volume of " + spool.directory(), null);
+            }
+            out.write(bytes, offset, length);
         }
     }
 }

@@ -5,9 +5,12 @@ import io.garboard.core.service.SnapshotInfo;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
+import java.util.List;
 import java.util.Objects;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -16,7 +19,7 @@ import org.slf4j.LoggerFactory;
  * A bounded queue of consecutive change files that await upload, on the member's disk. It prevents a gap in the backups
  * when revisions are compacted during a store outage. Thread-safe.
  *
- * <p>The spool starts empty, and has no position until it is given a file to continue from. If it overflows, or changes
+ * <p>The spool starts empty, and has no position until it is given a file to continue from. If it overflows, its volume runs low, or changes
  * are compacted before they are captured, all queued files are discarded, and a new full backup is needed.
  */
 final class ChangeSpool {
@@ -24,6 +27,15 @@ final class ChangeSpool {
     private static final Logger LOG = LoggerFactory.getLogger(ChangeSpool.class);
 
     static final long NO_POSITION = -1;
+
+    /** The free space that waiting files leave to the member: two WAL segments, and a commit of the backend. */
+    private static final long RESERVE_BYTES = 192L << 20;
+
+    /** Waiting files that take less than this fraction of the free space stay, since deleting them would not help. */
+    private static final int NEGLIGIBLE_SHARE = 16;
+
+    /** How long a healthy store may take to empty the queue, however little space is free. */
+    private static final Duration UPLOAD_WAIT = Duration.ofSeconds(5);
 
     /** The last captured backup file, from which the next change file continues. */
     record Position(Timeline timeline, BackupFile file) {}
@@ -33,9 +45,16 @@ final class ChangeSpool {
 
     private final Path directory;
     private final long bytesMax;
+    private final LongSupplier freeBytes;
 
     // Guarded by this.
     private final ArrayDeque<QueuedFile> waiting = new ArrayDeque<>();
+    /** The full backups after the position, to continue from if the changes before them are compacted. */
+    private final ArrayDeque<BackupFile> laterParents = new ArrayDeque<>();
+
+    /** When {@link #yieldSpace} first saw files in the queue since it was last empty. */
+    private @Nullable Instant waitingSince;
+
     private @Nullable Position position;
 
     /** The {@link SnapshotInfo#digest} of the last captured state. If empty, any later state counts as changed. */
@@ -51,6 +70,17 @@ final class ChangeSpool {
 
     /** Creates a spool in {@code directory}, which must be empty or missing. */
     ChangeSpool(Path directory, long bytesMax) throws IOException {
+        // A volume that reports no size at all is not taken for a full one.
+        this(
+                directory,
+                bytesMax,
+                () -> directory.toFile().getTotalSpace() == 0
+                        ? Long.MAX_VALUE
+                        : directory.toFile().getUsableSpace());
+    }
+
+    ChangeSpool(Path directory, long bytesMax, LongSupplier freeBytes) throws IOException {
+        this.freeBytes = freeBytes;
         this.directory = Files.createDirectories(directory);
         this.bytesMax = bytesMax;
     }
@@ -80,11 +110,56 @@ final class ChangeSpool {
         return timeline;
     }
 
-    /** Starts a timeline; {@code parent} is the stored file that it continues, or null to wait for a full backup. */
-    synchronized void begin(Timeline started, @Nullable BackupFile parent) {
+    /**
+     * Starts a timeline.
+     *
+     * @param parents the {@linkplain StoredLineage#resumePoints stored files to continue from}; none to wait for a full
+     *     backup
+     */
+    synchronized void begin(Timeline started, List<BackupFile> parents) {
         end();
-        moveTo(parent == null ? null : new Position(started, parent));
+        laterParents.addAll(parents);
+        moveTo(parents.isEmpty() ? null : new Position(started, laterParents.remove()));
         timeline = started;
+    }
+
+    /** Reports that the changes after a position are compacted, and continues from the next full backup, if any. */
+    synchronized void compacted(Position from) {
+        if (!from.equals(position)) {
+            return;
+        }
+        BackupFile next = laterParents.poll();
+        if (next == null) {
+            discardAfterGap("they were compacted before they could be read");
+            return;
+        }
+        gaps++;
+        LOG.error(
+                "backup: changes between revisions {} and {} are not in the backups: they were compacted before they could be read",
+                from.file().revision(),
+                next.revision());
+        moveTo(new Position(from.timeline(), next));
+        digest = ByteString.EMPTY;
+    }
+
+    /** Discards the queued files if the member may soon need their disk space. A store that keeps up is not affected. */
+    synchronized void yieldSpace(Instant now) {
+        if (waiting.isEmpty()) {
+            return;
+        }
+        waitingSince = Objects.requireNonNullElse(waitingSince, now);
+        if (Duration.between(waitingSince, now).abs().compareTo(UPLOAD_WAIT) < 0) {
+            return;
+        }
+        long free = freeBytes();
+        if (free < RESERVE_BYTES && waitingBytes > free / NEGLIGIBLE_SHARE) {
+            discardAfterGap("they wait for the store, and only " + (free >> 20) + " MiB are free in " + directory);
+        }
+    }
+
+    /** Returns the free space on the spool's volume. */
+    long freeBytes() {
+        return freeBytes.getAsLong();
     }
 
     /**
@@ -97,6 +172,12 @@ final class ChangeSpool {
         if (position == null && of.equals(timeline)) {
             moveTo(new Position(of, full));
             digest = info.digest();
+        } else if (position != null
+                && of.equals(timeline)
+                && full.revision()
+                        > Objects.requireNonNullElse(laterParents.peekLast(), position.file())
+                                .revision()) {
+            laterParents.add(full);
         }
     }
 
@@ -147,6 +228,7 @@ final class ChangeSpool {
         digest = ByteString.EMPTY;
         waiting.forEach(file -> delete(file.path()));
         waiting.clear();
+        laterParents.clear();
         waitingBytes = 0;
     }
 
@@ -164,7 +246,11 @@ final class ChangeSpool {
             delete(changes.path());
             return;
         }
+        if (waiting.isEmpty()) {
+            waitingSince = null;
+        }
         waiting.add(changes);
+        laterParents.clear();
         waitingBytes += changes.sizeBytes();
         moveTo(new Position(from.timeline(), changes.file()));
         digest = stateDigest;

@@ -4,6 +4,7 @@ import io.garboard.backup.ChangeSpool.QueuedFile;
 import io.garboard.spi.backup.BackupStore;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -22,9 +23,9 @@ final class ChangeUpload {
 
     void step() throws IOException {
         for (QueuedFile next = spool.first(); next != null; next = spool.first()) {
-            try (BackupStore.NewFile target = store.create(next.file().name())) {
-                Files.copy(next.path(), target);
-                target.commit();
+            Path path = next.path();
+            try {
+                Uploads.write(store, next.file().name(), target -> Files.copy(path, target));
             } catch (IOException e) {
                 if (next.equals(spool.first())) {
                     throw e;

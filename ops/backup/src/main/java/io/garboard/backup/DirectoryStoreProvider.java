@@ -19,13 +19,23 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Provides the backup store {@code type: directory}, on a disk or network share. Its {@code path} must exist. */
 public final class DirectoryStoreProvider implements BackupStoreProvider {
 
+    private static final Logger LOG = LoggerFactory.getLogger(DirectoryStoreProvider.class);
+
     private static final String PATH = "path";
     private static final String UNFINISHED = ".part";
+
+    private static final Pattern UNFINISHED_NAME = Pattern.compile("(.+?)(?:\\.aes)?\\.\\d+\\.part");
+    private static final Pattern RECORD_NAME =
+            Pattern.compile("restored_r\\d+(_id-.+)?|rejected_restore-.+|probe_[0-9a-f-]{36}");
     /** An unfinished file that has not been modified for this long is considered abandoned. */
     private static final Duration ABANDONED = Duration.ofHours(1);
 
@@ -51,6 +61,19 @@ public final class DirectoryStoreProvider implements BackupStoreProvider {
         return new DirectoryStore(Path.of(path));
     }
 
+    /** Whether this is an {@link Unfinished} file of Garboard's. The directory may hold other programs' files too. */
+    private static boolean isOwnUnfinished(Path file) {
+        Matcher matcher = UNFINISHED_NAME.matcher(String.valueOf(file.getFileName()));
+        if (!matcher.matches()) {
+            return false;
+        }
+        String name = matcher.group(1);
+        return BackupFile.parse(name).isPresent()
+                || Proof.parse(name).isPresent()
+                || TimelineLink.parse(name).isPresent()
+                || RECORD_NAME.matcher(name).matches();
+    }
+
     private record DirectoryStore(Path directory) implements BackupStore {
 
         @Override
@@ -67,10 +90,13 @@ public final class DirectoryStoreProvider implements BackupStoreProvider {
         private void deleteAbandoned(Path latest) throws IOException {
             Instant since = Instant.ofEpochMilli(latest.toFile().lastModified()).minus(ABANDONED);
             try (Stream<Path> files = Files.list(directory)) {
-                for (Path file : files.filter(file -> file.toString().endsWith(UNFINISHED))
-                        .toList()) {
-                    if (Instant.ofEpochMilli(file.toFile().lastModified()).isBefore(since)) {
-                        Files.deleteIfExists(file);
+                for (Path file :
+                        files.filter(DirectoryStoreProvider::isOwnUnfinished).toList()) {
+                    // A file that cannot be deleted, such as another user's, must not stop the backups.
+                    if (Instant.ofEpochMilli(file.toFile().lastModified()).isBefore(since)
+                            && !file.toFile().delete()
+                            && Files.exists(file)) {
+                        LOG.warn("backup: cannot delete the abandoned file {}", file);
                     }
                 }
             }

@@ -20,7 +20,10 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Encrypts the files of another backup store, with data keys that a key service wraps. Thread-safe.
@@ -38,9 +41,11 @@ import org.jspecify.annotations.Nullable;
  * modifying, truncating or renaming a file is detected.
  *
  * <p>Each file's key is derived from a data key that many files share, which avoids a call to the key service every few
- * seconds.
+ * seconds. Each full backup and each timeline starts with a new data key.
  */
 public final class EncryptedStore implements BackupStore {
+
+    private static final Logger LOG = LoggerFactory.getLogger(EncryptedStore.class);
 
     private static final String SUFFIX = ".aes";
     private static final String MAGIC = "garboard-backup-1";
@@ -58,6 +63,7 @@ public final class EncryptedStore implements BackupStore {
     private final String provider;
     private final KeyServices keys;
     private final SecureRandom random = new SecureRandom();
+    private final AtomicBoolean isKeyExpired = new AtomicBoolean();
 
     // Guarded by this.
     private @Nullable DataKey writing;
@@ -78,9 +84,26 @@ public final class EncryptedStore implements BackupStore {
         return file.name().endsWith(SUFFIX);
     }
 
-    /** Whether the underlying store has unencrypted backups, which {@link #list} omits. */
-    public boolean hasUnencryptedBackups() throws IOException {
-        return !Catalog.outline(store).files().isEmpty();
+    /** Returns a stored file's name without the suffix of encrypted files. */
+    static String plainName(StoredFile file) {
+        return isEncrypted(file) ? file.name().substring(0, file.name().length() - SUFFIX.length()) : file.name();
+    }
+
+    /** Returns the store that lists both encrypted and unencrypted files, under their stored names. */
+    static BackupStore underlying(BackupStore store) {
+        return store instanceof EncryptedStore encrypted ? encrypted.store : store;
+    }
+
+    /** Makes the next file get a new data key, so that it needs no key that the key service has since rotated. */
+    static void expireKey(BackupStore store) {
+        if (store instanceof EncryptedStore encrypted) {
+            encrypted.isKeyExpired.set(true);
+        }
+    }
+
+    /** Makes the next read ask the key service, since a cached data key hides that its key encryption key is lost. */
+    synchronized void forgetReadingKey() {
+        reading = null;
     }
 
     /** Returns a human-readable description of the key that is needed to decrypt a file. */
@@ -229,10 +252,10 @@ public final class EncryptedStore implements BackupStore {
         }
     }
 
-    /** Returns the data key for new files. It is rotated hourly, unless the key service is unavailable. */
+    /** Returns the data key for new files. It is replaced hourly or on expiry, unless the service is unavailable. */
     private synchronized DataKey writingKey() throws IOException {
         DataKey key = writing;
-        if (key != null && System.nanoTime() - key.createdNanos() < KEY_AGE_NANOS) {
+        if (!isKeyExpired.getAndSet(false) && key != null && System.nanoTime() - key.createdNanos() < KEY_AGE_NANOS) {
             return key;
         }
         try {
@@ -240,7 +263,12 @@ public final class EncryptedStore implements BackupStore {
             writing = key;
             return key;
         } catch (KeyServiceException e) {
+            isKeyExpired.set(true);
             if (key != null && e.kind() == KeyServiceException.Kind.UNAVAILABLE) {
+                LOG.warn(
+                        "backup: the key service is unavailable, so this file needs key {}, even if that has been rotated: {}",
+                        key.wrapped().keyId(),
+                        e.getMessage());
                 return key;
             }
             throw wrapFailed(e);
@@ -347,9 +375,8 @@ public final class EncryptedStore implements BackupStore {
 
     private static List<StoredFile> encrypted(List<StoredFile> files) {
         return files.stream()
-                .filter(file -> file.name().endsWith(SUFFIX))
-                .map(file -> new StoredFile(
-                        file.name().substring(0, file.name().length() - SUFFIX.length()), file.sizeBytes()))
+                .filter(EncryptedStore::isEncrypted)
+                .map(file -> new StoredFile(plainName(file), file.sizeBytes()))
                 .toList();
     }
 

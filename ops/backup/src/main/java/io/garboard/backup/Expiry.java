@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -18,6 +19,9 @@ final class Expiry {
 
     private static final Logger LOG = LoggerFactory.getLogger(Expiry.class);
     private static final Duration WHILE_FAILING = Duration.ofHours(1);
+    /** After this many refused deletes, the store is taken to refuse them all. */
+    private static final int REFUSALS_MAX = 100;
+
     /** A placeholder timeline id, since a store that is out of space may prevent starting a real timeline. */
     private static final String NEXT_TIMELINE = "next";
 
@@ -98,22 +102,44 @@ final class Expiry {
 
     private void delete(Catalog catalog, String timeline, Instant now, Duration extension) throws IOException {
         interval.begin(clock.instant());
-        List<String> expired = config.retention().plus(extension).expired(catalog, timeline, now);
+        List<String> expired = config.retention().plus(extension).expired(catalog, timeline, now, new Fallbacks(store));
         Map<String, BackupFile> spans = catalog.files().stream()
                 .filter(BackupFile::isSpan)
                 .collect(Collectors.toMap(BackupFile::name, span -> span));
         int deleted = 0;
+        List<IOException> refusals = new ArrayList<>();
         for (String entry : expired) {
+            // Links come last. Without them, a file that is left would look like another lineage.
+            if (!refusals.isEmpty() && TimelineLink.parse(entry).isPresent()) {
+                break;
+            }
             BackupFile span = spans.get(entry);
             for (String name : span == null
                     ? List.of(entry)
                     : Outline.list(store, span).stream().map(BackupFile::name).toList()) {
-                store.delete(name);
-                deleted++;
+                deleted += tryDelete(name, refusals) ? 1 : 0;
             }
         }
         if (deleted > 0) {
             LOG.info("backup: expired files deleted: files={}", deleted);
+        }
+        if (!refusals.isEmpty()) {
+            throw refusals.get(0);
+        }
+    }
+
+    /** Deletes a file. A refusal is only recorded while the store still lists, since it may concern just that file. */
+    private boolean tryDelete(String name, List<IOException> refusals) throws IOException {
+        try {
+            store.delete(name);
+            return true;
+        } catch (IOException e) {
+            refusals.add(e);
+            if (refusals.size() > REFUSALS_MAX) {
+                throw e;
+            }
+            var unused = StoreListing.size(store, name);
+            return false;
         }
     }
 }

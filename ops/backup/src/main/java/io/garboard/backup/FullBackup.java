@@ -81,6 +81,9 @@ final class FullBackup {
             }
             // The audit also checks that the store is reachable, before the member scans all of its data.
             keeper.audit(timeline);
+            if (timeline.hasEnded()) {
+                timeline = keeper.step();
+            }
             // Check again: the audit may have found a full backup that the previous writer has just finished.
             boolean scheduled = !asked.isEmpty() || isDue(timeline.saved());
             if (!scheduled && !timeline.saved().isOutgrown(store)) {
@@ -133,6 +136,8 @@ final class FullBackup {
         // Read the clock and do a linearizable read before the snapshot, which may take minutes. The snapshot then
         // includes every write that was acknowledged by this time.
         Instant now = clock.instant();
+        // Before the snapshot, so that the change files that follow it get the new key too.
+        EncryptedStore.expireKey(store);
         var unused = member.revision();
         try (MemberState state = MemberState.after(member.service(), 0)) {
             BackupFile file = timeline.file(clock.instant(), state, null);

@@ -12,7 +12,7 @@ public record RejectionRecord(String setting) {
     private static final String PREFIX = "rejected_";
 
     public boolean isIn(BackupStore store) throws IOException {
-        return StoreListing.withPrefix(store, PREFIX).contains(PREFIX + setting);
+        return StoreListing.records(store, PREFIX).contains(PREFIX + setting);
     }
 
     public void writeTo(BackupStore store) throws IOException {

@@ -48,7 +48,11 @@ public record RestorePlan(
         }
         if (sources.isEmpty()) {
             throw new IOException(
-                    "no matching backup in the store: garboard backup list shows the times and revisions that it covers");
+                    "no matching backup in the store: garboard backup list shows the times and revisions that it covers"
+                            + catalog.hidden()
+                                    .describe()
+                                    .map(text -> ". Besides, " + text)
+                                    .orElse(""));
         }
         if (sources.size() > 1 && !agree(sources, target)) {
             throw ambiguous(
@@ -59,9 +63,11 @@ public record RestorePlan(
             ClockOrder.checkReplaced(catalog, sources.get(0), at.time());
         }
         RestorePlan plan = target.plan(sources.get(0));
+        plan.lineage.requireSingleWriter(plan.chain);
         List<BackupFile> replaced = heads.size() == 1 ? List.of(heads.get(0).last()) : List.of();
         return new RestorePlan(target, plan.lineage, plan.chain, plan.revision, replaced, plan.warnings)
-                .warnOfSuccessors(catalog);
+                .warnOfSuccessors(catalog)
+                .warnOfHidden(catalog);
     }
 
     /** Returns the lineage if it contains the target, or else the nearest replaced lineages that do. */
@@ -96,15 +102,31 @@ public record RestorePlan(
                 lineages.stream().map(StoredLineage::describe).toList());
     }
 
+    private RestorePlan warnOfHidden(Catalog catalog) {
+        return catalog.hiddenAfter(end())
+                .describe()
+                .map(text -> warning("the store has a later state, which is left out: " + text))
+                .orElse(this);
+    }
+
     private RestorePlan warnOfSuccessors(Catalog catalog) {
-        if (!(target instanceof RestoreTarget.Newest)) {
-            return this;
-        }
-        for (StoredLineage head : catalog.heads()) {
-            if (!head.timeline().equals(lineage.timeline())
-                    && catalog.ancestry(head.timeline()).includes(lineage.last())) {
-                return warning("this is not the cluster's newest state: it was replaced by " + head.describe());
+        boolean isNewest = target instanceof RestoreTarget.Newest;
+        List<StoredLineage> heads = catalog.heads();
+        if (isNewest
+                || heads.stream()
+                        .noneMatch(head -> catalog.continued(head.timeline()).includes(end()))) {
+            for (StoredLineage head : heads) {
+                if (!head.timeline().equals(lineage.timeline())
+                        && catalog.ancestry(head.timeline()).includes(isNewest ? lineage.last() : end())) {
+                    return warning((isNewest
+                                    ? "this is not the cluster's newest state: it was replaced by "
+                                    : "this state is not from the cluster's current lineage: its own was replaced by ")
+                            + head.describe());
+                }
             }
+        }
+        if (!isNewest) {
+            return this;
         }
         // If all files of a later timeline were lost or never uploaded, only its link file shows that it existed.
         return catalog.links().stream()

@@ -22,7 +22,7 @@ public record RestoreRecord(long revision, String id) {
     private static final Pattern NAME = Pattern.compile("restored_r(\\d{1,18})(?:_id-(.+))?");
 
     public static List<RestoreRecord> read(BackupStore store) throws IOException {
-        return StoreListing.withPrefix(store, "restored_").stream()
+        return StoreListing.records(store, "restored_").stream()
                 .map(NAME::matcher)
                 .filter(Matcher::matches)
                 .map(name ->
@@ -60,9 +60,7 @@ public record RestoreRecord(long revision, String id) {
     }
 
     public void writeTo(BackupStore store) throws IOException {
-        try (BackupStore.NewFile file = store.create(name())) {
-            file.commit();
-        }
+        Uploads.write(store, name(), file -> {});
     }
 
     /** Checks that the store accepts writes, by creating and deleting an empty file. */

@@ -1,17 +1,20 @@
 package io.garboard.backup;
 
+import java.time.DayOfWeek;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
-import java.time.temporal.IsoFields;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
-import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -20,11 +23,18 @@ import java.util.stream.Stream;
  * the last passed self-test.
  *
  * @param all how long every revision stays restorable
- * @param daily how long the first full backup of each day is kept
- * @param weekly how long the first full backup of each week is kept
- * @param monthly how long the first full backup of each month is kept
+ * @param daily how long the first readable full backup of each day is kept
+ * @param weekly how long the first readable full backup of each week is kept
+ * @param monthly how long the first readable full backup of each month is kept
  */
 public record Retention(Duration all, Duration daily, Duration weekly, Duration monthly) {
+
+    /** Picks the backups to rely on. */
+    @FunctionalInterface
+    interface Reliance {
+        /** Returns which of these full backups to keep so that one is readable. They are in order of preference. */
+        List<BackupFile> choose(List<BackupFile> candidates);
+    }
 
     Retention plus(Duration more) {
         return new Retention(all.plus(more), daily.plus(more), weekly.plus(more), monthly.plus(more));
@@ -34,25 +44,36 @@ public record Retention(Duration all, Duration daily, Duration weekly, Duration 
      * Returns the names of the files that the writer of a timeline may delete. Only that timeline and its ancestors are
      * considered, and files that another current lineage ({@link Catalog#heads}) needs are kept.
      */
-    List<String> expired(Catalog store, String timeline, Instant now) {
+    List<String> expired(Catalog store, String timeline, Instant now, Reliance reliance) {
         Instant keepFrom = now.minus(all);
         Ancestry ancestry = store.ancestry(timeline);
         Ancestry own = store.continued(timeline);
         Catalog catalog = store.only(ancestry::includes);
-        Set<BackupFile> kept = windows(catalog, timeline, now);
+        List<StoredLineage> lineages = catalog.lineages();
+        List<StoredLineage> windowed = windowed(catalog, timeline, now);
+        Set<BackupFile> kept = new HashSet<>(newestProven(lineages));
         for (StoredLineage head : store.heads()) {
-            kept.addAll(window(head, now));
+            windowed.add(head);
             head.files().stream().filter(file -> !own.includes(file)).forEach(kept::add);
         }
-        List<StoredLineage> lineages = catalog.lineages();
-        kept.addAll(newestProven(lineages));
-        kept.addAll(firstFullBackups(lineages, now, daily, LocalDate::toEpochDay));
-        kept.addAll(firstFullBackups(
-                lineages,
-                now,
-                weekly,
-                day -> 100L * day.get(IsoFields.WEEK_BASED_YEAR) + day.get(IsoFields.WEEK_OF_WEEK_BASED_YEAR)));
-        kept.addAll(firstFullBackups(lineages, now, monthly, day -> 100L * day.getYear() + day.getMonthValue()));
+        windowed.forEach(lineage -> kept.addAll(window(lineage, now)));
+        List<List<BackupFile>> periods = periods(lineages, now);
+        periods.forEach(period -> kept.add(period.get(0)));
+
+        // Reading a backup is expensive, so rely on the first choice where nothing that could replace it expires.
+        Predicate<BackupFile> expires = file -> ancestry.includes(file) && !kept.contains(file);
+        for (StoredLineage lineage : windowed) {
+            List<BackupFile> bases = bases(lineage, now);
+            if (bases.size() > 1
+                    && from(lineage, StoredLineage.end(bases)).stream().anyMatch(expires)) {
+                reliance.choose(bases).forEach(base -> kept.addAll(from(lineage, base)));
+            }
+        }
+        for (List<BackupFile> period : periods) {
+            if (period.stream().anyMatch(expires)) {
+                kept.addAll(reliance.choose(period));
+            }
+        }
         Catalog left = store.only(file -> kept.contains(file) || !ancestry.includes(file));
         List<String> expired = new ArrayList<>();
         catalog.files().stream()
@@ -87,10 +108,10 @@ public record Retention(Duration all, Duration daily, Duration weekly, Duration 
     }
 
     /**
-     * Returns the files that restore every revision in the retention window. A replaced lineage expires once a later
-     * full backup covers the start of the window.
+     * Returns the lineages that have revisions in the retention window. A replaced lineage expires once a later full
+     * backup covers the start of the window.
      */
-    private Set<BackupFile> windows(Catalog ancestors, String timeline, Instant now) {
+    private List<StoredLineage> windowed(Catalog ancestors, String timeline, Instant now) {
         List<StoredLineage> lineages = ancestors.lineages();
         Instant covered = lineages.stream()
                 .flatMap(lineage -> ClockOrder.latestTimes(lineage, now).entrySet().stream())
@@ -98,12 +119,12 @@ public record Retention(Duration all, Duration daily, Duration weekly, Duration 
                 .map(Map.Entry::getValue)
                 .max(Comparator.naturalOrder())
                 .orElse(Instant.MIN);
-        Set<BackupFile> kept = new HashSet<>(window(ancestors.lineage(timeline), now));
+        List<StoredLineage> kept = new ArrayList<>(List.of(ancestors.lineage(timeline)));
         for (StoredLineage lineage : lineages) {
             if (!ClockOrder.latestTimes(lineage, now)
                     .getOrDefault(lineage.last(), now)
                     .isBefore(covered)) {
-                kept.addAll(window(lineage, now));
+                kept.add(lineage);
             }
         }
         return kept;
@@ -111,11 +132,29 @@ public record Retention(Duration all, Duration daily, Duration weekly, Duration 
 
     /** Returns the files from the last full backup before the retention window on, or all files if there is none. */
     private List<BackupFile> window(StoredLineage lineage, Instant now) {
+        return base(lineage, now).map(base -> from(lineage, base)).orElse(lineage.files());
+    }
+
+    private Optional<BackupFile> base(StoredLineage lineage, Instant now) {
         Map<BackupFile, Instant> times = ClockOrder.latestTimes(lineage, now);
-        return lineage.lastFull(full -> !times.getOrDefault(full, now).isAfter(now.minus(all)))
-                .map(first -> lineage.only(file -> file.compareTo(first) >= 0))
-                .orElse(lineage)
-                .files();
+        return lineage.lastFull(full -> !times.getOrDefault(full, now).isAfter(now.minus(all)));
+    }
+
+    private static List<BackupFile> from(StoredLineage lineage, BackupFile first) {
+        return lineage.only(file -> file.compareTo(first) >= 0).files();
+    }
+
+    /** Returns the full backups from which a chain reaches the retention window, newest first. */
+    private List<BackupFile> bases(StoredLineage lineage, Instant now) {
+        List<BackupFile> bases = new ArrayList<>();
+        for (BackupFile base = base(lineage, now).orElse(null); base != null; ) {
+            bases.add(base);
+            BackupFile later = base;
+            List<BackupFile> chain = lineage.only(file -> !file.isFull() || file.compareTo(later) < 0)
+                    .chainTo(later.revision());
+            base = chain.isEmpty() ? null : chain.get(0);
+        }
+        return bases;
     }
 
     private static List<BackupFile> newestProven(List<StoredLineage> lineages) {
@@ -125,22 +164,28 @@ public record Retention(Duration all, Duration daily, Duration weekly, Duration 
                 .orElse(List.of());
     }
 
-    /** Returns each period's first full backup in each lineage, so that old lineages displace no current backups. */
-    private static List<BackupFile> firstFullBackups(
-            List<StoredLineage> lineages, Instant now, Duration keep, Function<LocalDate, Long> period) {
-        return lineages.stream()
-                .flatMap(lineage -> firstFullBackups(lineage, now, keep, period).stream())
-                .toList();
+    /**
+     * Returns the full backups of each day, week and month that is kept. Each lineage has its own, so that old lineages
+     * displace no current backups.
+     */
+    private List<List<BackupFile>> periods(List<StoredLineage> lineages, Instant now) {
+        List<List<BackupFile>> periods = new ArrayList<>();
+        for (StoredLineage lineage : lineages) {
+            periods.addAll(periods(lineage, now, daily, day -> day));
+            periods.addAll(periods(lineage, now, weekly, day -> day.with(DayOfWeek.MONDAY)));
+            periods.addAll(periods(lineage, now, monthly, day -> day.withDayOfMonth(1)));
+        }
+        return periods;
     }
 
-    /** Returns the first full backup of each period, among those that are younger than {@code keep}. */
-    private static List<BackupFile> firstFullBackups(
-            StoredLineage lineage, Instant now, Duration keep, Function<LocalDate, Long> period) {
+    /** Groups the full backups that are younger than {@code keep} by the first day of their period, oldest first. */
+    private static Collection<List<BackupFile>> periods(
+            StoredLineage lineage, Instant now, Duration keep, UnaryOperator<LocalDate> firstDay) {
         Map<BackupFile, Instant> times = ClockOrder.latestTimes(lineage, now);
-        Set<Long> periods = new HashSet<>();
         return lineage.files().stream()
                 .filter(file -> file.isFull() && times.getOrDefault(file, now).isAfter(now.minus(keep)))
-                .filter(file -> periods.add(period.apply(LocalDate.ofInstant(file.time(), ZoneOffset.UTC))))
-                .toList();
+                .collect(
+                        Collectors.groupingBy(file -> firstDay.apply(LocalDate.ofInstant(file.time(), ZoneOffset.UTC))))
+                .values();
     }
 }

@@ -3,6 +3,7 @@ package io.garboard.backup;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 
 /**
  * Computes how far a restore must raise the revision, so that watching clients relist.
@@ -19,7 +20,8 @@ public record RevisionBump(long restored, long highest) {
         return new RevisionBump(
                 restored,
                 LongStream.concat(
-                                catalog.files().stream().mapToLong(BackupFile::revision),
+                                Stream.concat(catalog.files().stream(), catalog.hidden().files().stream())
+                                        .mapToLong(BackupFile::revision),
                                 catalog.proofs().stream().mapToLong(Proof::revision))
                         .reduce(restored, Math::max));
     }

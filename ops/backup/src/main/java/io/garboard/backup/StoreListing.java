@@ -33,9 +33,14 @@ final class StoreListing {
         } while (!position.isEmpty() && position.compareTo(before) < 0);
     }
 
-    static List<String> withPrefix(BackupStore store, String prefix) throws IOException {
+    /** Returns the names of empty records, encrypted or not: a record stays true when {@code keyService} changes. */
+    static List<String> records(BackupStore store, String prefix) throws IOException {
         List<String> names = new ArrayList<>();
-        forEach(store, prefix, prefix + END, file -> names.add(file.name()));
+        forEach(
+                EncryptedStore.underlying(store),
+                prefix,
+                prefix + END,
+                file -> names.add(EncryptedStore.plainName(file)));
         return names;
     }
 

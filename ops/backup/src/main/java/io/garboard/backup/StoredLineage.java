@@ -1,9 +1,15 @@
 package io.garboard.backup;
 
+import java.io.IOException;
 import java.time.Instant;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
@@ -118,6 +124,59 @@ public record StoredLineage(String timeline, List<BackupFile> files, List<Proof>
             chain.add(file);
         }
         return chain;
+    }
+
+    /**
+     * Returns a timeline's first change file that has a sibling, which follows the same file. A writer never saves
+     * both, unless its machine was reverted with its memory. Only timelines that this chain uses past that point count.
+     */
+    Optional<BackupFile> forkIn(List<BackupFile> chain) {
+        Map<String, Long> used = new HashMap<>();
+        chain.forEach(file -> used.merge(file.timeline(), file.index(), Math::max));
+        Set<Map.Entry<String, Long>> parents = new HashSet<>();
+        return files.stream()
+                .filter(file -> !file.isFull() && file.isMarked())
+                .filter(file -> file.afterIndex() < used.getOrDefault(file.timeline(), 0L))
+                // A full backup is whole, whichever branch it belongs to.
+                .filter(file -> chain.size() > 1)
+                .filter(file -> !parents.add(Map.entry(file.timeline(), file.afterIndex())))
+                .findFirst();
+    }
+
+    /** Throws if a chain may mix the files of two branches of one timeline. */
+    void requireSingleWriter(List<BackupFile> chain) throws IOException {
+        BackupFile second = forkIn(chain).orElse(null);
+        if (second != null) {
+            throw new AmbiguousRestoreException(
+                    "timeline " + second.timeline() + " has two series of change files after revision " + second.after()
+                            + ", as when a virtual machine is reverted with its memory. Restore an earlier revision,"
+                            + " or move one series out of the store. They begin with",
+                    files.stream()
+                            .filter(file -> !file.isFull() && file.timeline().equals(second.timeline()))
+                            .filter(file -> file.afterIndex() == second.afterIndex())
+                            .map(BackupFile::name)
+                            .toList());
+        }
+    }
+
+    /**
+     * Returns the files that a new writer can capture changes from, best first. The revisions just before a full backup
+     * reach the store in a later change file, so that is the last change file, and then the full backups after it.
+     *
+     * @param since the start of the retention window, before which no revision needs saving
+     */
+    List<BackupFile> resumePoints(Instant since) {
+        ArrayDeque<BackupFile> points = new ArrayDeque<>();
+        for (int i = files.size() - 1; i >= 0; i--) {
+            BackupFile file = files.get(i);
+            if (points.isEmpty() || file.revision() < points.getFirst().revision()) {
+                points.addFirst(file);
+            }
+            if (!file.isFull() || file.time().isBefore(since)) {
+                break;
+            }
+        }
+        return List.copyOf(points);
     }
 
     /** Returns a one-line description, for an operator who has to choose between lineages. */

@@ -6,6 +6,9 @@ import io.garboard.core.command.BackupLineage;
 import io.garboard.core.command.BackupMark;
 import java.io.IOException;
 import java.time.Instant;
+import java.util.HashSet;
+import java.util.OptionalLong;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,6 +24,10 @@ final class Timeline {
     private final LineageLabel label;
     private final SavedMember member;
     private final SavedChain saved = new SavedChain();
+    /** The files that this process has recorded, from {@link #markedFrom} on. Guarded by this. */
+    private final Set<BackupFile> marked = new HashSet<>();
+
+    private long markedFrom;
     private volatile boolean ended;
 
     Timeline(String id, LineageLabel label, SavedMember member) {
@@ -86,8 +93,32 @@ final class Timeline {
         }
     }
 
+    /**
+     * Ends this timeline if the store has files of it that this process does not remember writing, as after a virtual
+     * machine was reverted with its memory. Returns the Raft index up to which its files are this member's.
+     */
+    synchronized OptionalLong endIfReverted(Catalog catalog) {
+        OptionalLong fork = catalog.files().stream()
+                .filter(file -> file.timeline().equals(id) && file.isMarked() && !file.isSpan())
+                .filter(file -> file.index() >= markedFrom && !marked.contains(file))
+                .mapToLong(file -> file.isFull() ? file.index() - 1 : file.afterIndex())
+                .min();
+        if (fork.isPresent()) {
+            ended = true;
+        }
+        // Forget all but the newest stored file, and those that await upload. A fork can only come after it.
+        catalog.files().stream()
+                .filter(marked::contains)
+                .forEach(file -> markedFrom = Math.max(markedFrom, file.isFull() ? 0 : file.index()));
+        marked.removeIf(file -> file.index() < markedFrom);
+        return fork;
+    }
+
     /** Records a file in the replicated state, unless {@link #UNMARKED}. Returns whether it may be uploaded. */
     boolean mark(BackupFile file, ByteString sha256) throws IOException, InterruptedException {
+        synchronized (this) {
+            marked.add(file);
+        }
         return id.startsWith(UNMARKED)
                 || isLatestIn(member.mark(BackupMark.newBuilder()
                         .setTimeline(id)

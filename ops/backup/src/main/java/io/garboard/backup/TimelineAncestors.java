@@ -10,6 +10,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
@@ -36,8 +37,12 @@ final class TimelineAncestors {
         this.recorded = recorded;
     }
 
-    /** Starts a timeline. If all members support BackupMark, records it through Raft, which ends the previous one. */
-    static TimelineAncestors start(SavedMember member, long randomId, Instant now)
+    /**
+     * Starts a timeline. If all members support BackupMark, records it through Raft, which ends the previous one.
+     *
+     * @param forks the Raft index after which a timeline has files that are not this member's, by timeline id
+     */
+    static TimelineAncestors start(SavedMember member, long randomId, Instant now, Map<String, Long> forks)
             throws IOException, InterruptedException {
         boolean marked = member.service().canMark();
         String id = (marked ? "" : Timeline.UNMARKED) + HexFormat.of().toHexDigits(randomId);
@@ -48,9 +53,11 @@ final class TimelineAncestors {
             if (timeline.getIndex() > 0) {
                 ancestors.add(
                         0,
-                        marked
-                                ? timeline
-                                : timeline.toBuilder().setRestored(true).build());
+                        timeline.toBuilder()
+                                .setIndex(Math.min(
+                                        timeline.getIndex(), forks.getOrDefault(timeline.getId(), Long.MAX_VALUE)))
+                                .setRestored(timeline.getRestored() || !marked)
+                                .build());
             }
         }
         return new TimelineAncestors(member, id, now, ancestors);
@@ -102,8 +109,11 @@ final class TimelineAncestors {
             if (!stored.contains(ancestor.getId()) && !(starting && ancestor.equals(ancestors.get(0)))) {
                 continue;
             }
-            Ancestry linked = ancestor.getRestored() ? catalog.ancestry(id) : catalog.continued(id);
-            if (!linked.includes(ancestor.getId(), ancestor.getIndex())) {
+            // A link that continues a timeline is never extended: it may end where that timeline forks.
+            boolean isLinked = ancestor.getRestored()
+                    ? catalog.ancestry(id).includes(ancestor.getId(), ancestor.getIndex())
+                    : catalog.continued(id).includes(ancestor.getId());
+            if (!isLinked) {
                 TimelineLink link =
                         new TimelineLink(now, id, !ancestor.getRestored(), ancestor.getId(), ancestor.getIndex());
                 link.writeTo(store);

@@ -7,10 +7,12 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
@@ -40,6 +42,9 @@ final class TimelineKeeper {
     private final BackupConfig config;
     private final Duration auditEvery;
     private final Interval audits = new Interval();
+    /** The Raft index at which an earlier timeline of this process forks, by timeline id. */
+    private final Map<String, Long> forks = new HashMap<>();
+
     private @Nullable TimelineAncestors ancestors;
     /** Whether audits list the whole store, because it holds other lineages, whose files can have any age. */
     private boolean listsAll;
@@ -139,11 +144,14 @@ final class TimelineKeeper {
                 member.service().canMark() ? member.ownTimelines() : List.of(),
                 config.fullEvery(),
                 clock.instant(),
-                (lineage, full) -> true);
+                // The last change file may be much older than the newest full backup.
+                (lineage, full) -> lineage.files().stream().anyMatch(file -> !file.isFull()));
         if (!mayWrite()) {
             throw new IOException("the check that no restore has replaced this member's data has not finished");
         }
-        TimelineAncestors started = TimelineAncestors.start(member, randomIds.getAsLong(), clock.instant());
+        // The key may have been rotated, and a full backup taken, since this member last wrote a file.
+        EncryptedStore.expireKey(store);
+        TimelineAncestors started = TimelineAncestors.start(member, randomIds.getAsLong(), clock.instant(), forks);
         Instant now = clock.instant();
         Catalog catalog = started.link(store, listed, true, now).expandNewest(store, started.id(), List.of());
         StoredLineage own = catalog.lineage(started.id());
@@ -155,6 +163,9 @@ final class TimelineKeeper {
                         : own.last().label(),
                 member);
         timeline.saved().replace(List.of(), own.files());
+        if (own.forkIn(own.newestChain()).isPresent()) {
+            timeline.saved().requireFull();
+        }
         ancestors = started;
         audits.begin(now);
         lastRivals = List.of();
@@ -164,7 +175,7 @@ final class TimelineKeeper {
             audits.end();
         }
         // Continue from the last file even if the chain is incomplete: its full backup may still be uploading.
-        spool.begin(timeline, own.files().isEmpty() ? null : own.last());
+        spool.begin(timeline, own.resumePoints(now.minus(config.retention().all())));
         LOG.info(
                 "backup: timeline started: timeline={} continues={}",
                 timeline.id(),
@@ -199,6 +210,14 @@ final class TimelineKeeper {
         Catalog catalog = Objects.requireNonNull(ancestors)
                 .link(store, stored, false, clock.instant())
                 .expandNewest(store, timeline.id(), known);
+        OptionalLong fork = timeline.endIfReverted(catalog);
+        if (fork.isPresent()) {
+            forks.merge(timeline.id(), fork.getAsLong(), Math::min);
+            LOG.error(
+                    "backup: the store has later files of this member's timeline, as after its machine was reverted with its memory. Starting a new timeline: timeline={}",
+                    timeline.id());
+            return catalog;
+        }
         StoredLineage own = catalog.lineage(timeline.id());
         saved.replace(known, own.files());
         saved.auditPending(false);

@@ -198,7 +198,7 @@ class CatalogTest {
             Duration window = Duration.ofDays(2);
             Retention retention = new Retention(window, Duration.ofDays(5), Duration.ofDays(14), Duration.ofDays(60));
             Instant now = START.plusSeconds(revision + random.nextInt(1_000_000));
-            List<String> superfluous = retention.expired(all, HISTORY.toString(), now);
+            List<String> superfluous = retention.expired(all, HISTORY.toString(), now, fulls -> fulls.subList(0, 1));
             Catalog left = new Catalog(
                     files.stream()
                             .filter(file -> !superfluous.contains(file.name()))
@@ -236,11 +236,11 @@ class CatalogTest {
         Instant now = START.plus(Duration.ofDays(365));
         Retention retention =
                 new Retention(Duration.ofDays(7), Duration.ofDays(30), Duration.ofDays(90), Duration.ofDays(365));
-        List<String> superfluous = retention.expired(all, HISTORY.toString(), now);
+        List<String> superfluous = retention.expired(all, HISTORY.toString(), now, fulls -> fulls.subList(0, 1));
         // 30 days, 8 or 9 weeks before them, and 9 or 10 months before those.
         assertThat(files.size() - superfluous.size()).isBetween(46, 50);
         assertThat(new Retention(Duration.ofDays(7), Duration.ZERO, Duration.ZERO, Duration.ZERO)
-                        .expired(all, HISTORY.toString(), now))
+                        .expired(all, HISTORY.toString(), now, fulls -> fulls.subList(0, 1)))
                 .hasSize(365 - 7);
     }
 

@@ -19,6 +19,8 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class DirectoryStoreTest extends BackupStoreTck {
 
@@ -60,18 +62,49 @@ class DirectoryStoreTest extends BackupStoreTck {
         assertThat(files()).hasSize(1);
     }
 
-    @Test
-    void stalePartialFilesAreDeleted() throws IOException {
-        Path left = directory.resolve("a.1.part");
-        Files.createFile(left);
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "20261217T093000Z_r1_full_7-20261217T093000Z.db.gz",
+                "20261217T093000Z_r2_after-1_7-20261217T093000Z_tl-0123456789abcdef_i3-5.db.gz.aes",
+                "20261217T093000Z_r1_proven-from-20261217T093000Z_7-20261217T093000Z",
+                "20261217T093000Z_tl-0123456789abcdef_continues-fedcba9876543210_i3.aes",
+                "restored_r2000000000_id-a",
+                "rejected_restore-a.1f"
+            })
+    void stalePartialFilesAreDeleted(String name) throws IOException {
+        NewFile abandoned = store.create(name);
         store.create("b").close();
-        assertThat(files()).containsExactly(left.toFile());
-        assertThat(left.toFile()
-                        .setLastModified(
-                                Instant.now().minus(Duration.ofHours(2)).toEpochMilli()))
-                .isTrue();
+        assertThat(files()).hasSize(1);
+        makeOld(files().get(0));
         store.create("b").close();
         assertThat(files()).isEmpty();
+        abandoned.close();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"volumes.tar.part", "volumes.tar.1.part", "20261217T093000Z_r1.tar.123.part"})
+    void othersPartialFilesStay(String name) throws IOException {
+        File other = Files.createFile(directory.resolve(name)).toFile();
+        makeOld(other);
+        store.create("b").close();
+        assertThat(files()).containsExactly(other);
+    }
+
+    @Test
+    void aPartialFileThatCannotBeDeletedStopsNoBackup() throws IOException {
+        Path stuck = Files.createDirectory(directory.resolve("restored_r1.1.part"));
+        Files.createFile(stuck.resolve("file"));
+        makeOld(stuck.toFile());
+        try (NewFile file = store.create("b")) {
+            file.commit();
+        }
+        assertThat(store.list()).hasSize(1);
+    }
+
+    private static void makeOld(File file) {
+        assertThat(file.setLastModified(Instant.now().minus(Duration.ofHours(2)).toEpochMilli()))
+                .isTrue();
     }
 
     @Test

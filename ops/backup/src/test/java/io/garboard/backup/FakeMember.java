@@ -15,6 +15,7 @@ import io.garboard.core.service.SnapshotStream;
 import io.garboard.etcd.rpc.HashKVResponse;
 import io.garboard.etcd.rpc.SnapshotResponse;
 import io.garboard.spi.backup.BackupStore;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;
@@ -65,6 +66,19 @@ final class FakeMember implements BackupService {
         }
     }
 
+    /** Takes the state that a plan restores from another member's backups. */
+    void restoreFrom(FakeMember source, RestorePlan plan) {
+        lines.addAll(source.lines.subList(0, (int) plan.revision()));
+        BackupLineage.Builder restored = BackupLineage.newBuilder()
+                .addAllTimelines(source.lineage.getTimelinesList().stream()
+                        .takeWhile(
+                                timeline -> !timeline.getId().equals(plan.end().timeline()))
+                        .toList())
+                .addAllTimelines(plan.replacedTimelines());
+        restored.getTimelinesBuilderList().forEach(timeline -> timeline.setRestored(true));
+        lineage = restored.build();
+    }
+
     long revision() {
         return lines.size();
     }
@@ -101,14 +115,15 @@ final class FakeMember implements BackupService {
     static List<String> restore(BackupStore store, List<BackupFile> chain, long revision) throws IOException {
         List<String> restored = new ArrayList<>();
         for (BackupFile file : chain) {
-            try (InputStream in = new GZIPInputStream(store.open(file.name()))) {
-                List<String> lines =
-                        new String(in.readAllBytes(), UTF_8).lines().toList();
-                assert file.after() <= restored.size() : "a gap before " + file;
-                for (int at = (int) file.after(); at < file.revision(); at++) {
-                    if (at >= restored.size() && at < revision) {
-                        restored.add(lines.get(at - (int) file.after()));
-                    }
+            List<String> lines = Evidence.read(store, file, content -> {
+                try (InputStream in = new GZIPInputStream(new ByteArrayInputStream(content.readAllBytes()))) {
+                    return new String(in.readAllBytes(), UTF_8).lines().toList();
+                }
+            });
+            assert file.after() <= restored.size() : "a gap before " + file;
+            for (int at = (int) file.after(); at < file.revision(); at++) {
+                if (at >= restored.size() && at < revision) {
+                    restored.add(lines.get(at - (int) file.after()));
                 }
             }
         }

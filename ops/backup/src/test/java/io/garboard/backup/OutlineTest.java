@@ -102,13 +102,15 @@ class OutlineTest {
 
         Retention retention =
                 new Retention(Duration.ofHours(random.nextInt(1, 20)), Duration.ZERO, Duration.ZERO, Duration.ZERO);
-        Set<String> deleted = new HashSet<>(retention.expired(outline, timeline, now));
+        Set<String> deleted = new HashSet<>(retention.expired(outline, timeline, now, fulls -> fulls.subList(0, 1)));
         for (BackupFile span : outline.files()) {
             if (span.isSpan() && deleted.remove(span.name())) {
                 Outline.list(store, span).forEach(file -> deleted.add(file.name()));
             }
         }
-        assertThat(deleted).as(replay).isEqualTo(new HashSet<>(retention.expired(whole, timeline, now)));
+        assertThat(deleted)
+                .as(replay)
+                .isEqualTo(new HashSet<>(retention.expired(whole, timeline, now, fulls -> fulls.subList(0, 1))));
     }
 
     @Test

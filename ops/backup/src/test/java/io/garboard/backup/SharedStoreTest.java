@@ -36,7 +36,11 @@ class SharedStoreTest {
     }
 
     private static List<String> deletedBy(String timeline, TimelineLink link, BackupFile... files) {
-        return KEEP.expired(new Catalog(List.of(files), List.of(), List.of(link)), timeline, START.plusSeconds(1000));
+        return KEEP.expired(
+                new Catalog(List.of(files), List.of(), List.of(link)),
+                timeline,
+                START.plusSeconds(1000),
+                fulls -> fulls.subList(0, 1));
     }
 
     @Test
@@ -78,7 +82,7 @@ class SharedStoreTest {
                 List.of(),
                 List.of(new TimelineLink(START, A, false, B, 10)));
         Retention daily = new Retention(KEEP.all(), Duration.ofDays(1), Duration.ZERO, Duration.ZERO);
-        assertThat(daily.expired(catalog, A, START.plusSeconds(1000)))
+        assertThat(daily.expired(catalog, A, START.plusSeconds(1000), fulls -> fulls.subList(0, 1)))
                 .containsExactly(file(A, 0, 30).name());
     }
 

@@ -3,7 +3,7 @@ package io.garboard.lifecycle.restore;
 import io.garboard.backup.AmbiguousRestoreException;
 import io.garboard.backup.BackupFile;
 import io.garboard.backup.Catalog;
-import io.garboard.backup.EncryptedStore;
+import io.garboard.backup.HiddenBackups;
 import io.garboard.backup.OutageException;
 import io.garboard.backup.RejectionRecord;
 import io.garboard.backup.RestorePlan;
@@ -132,15 +132,10 @@ public final class StoreBackups implements Backups {
 
     private Listing list(BackupStore store, ClusterGoal.@Nullable Restore setting) {
         try {
-            boolean[] needsKey = {false};
-            Catalog catalog = Catalog.outline(store, file -> needsKey[0] |= EncryptedStore.isEncrypted(file));
-            if (needsKey[0]) {
-                return Listing.unknown("it has encrypted files, and the configuration has no keyService");
-            }
-            if (catalog.files().isEmpty()
-                    && store instanceof EncryptedStore encrypted
-                    && encrypted.hasUnencryptedBackups()) {
-                return Listing.unknown("its backups are not encrypted, and the configuration has a keyService");
+            Catalog catalog = Catalog.outline(store);
+            Optional<String> hidden = catalog.hiddenAfterAll().describe();
+            if (hidden.isPresent()) {
+                return Listing.unknown(hidden.get());
             }
             Set<String> restoreIds = RestoreRecord.read(store).stream()
                     .filter(record -> record.isBackedUp(catalog))
@@ -261,7 +256,7 @@ public final class StoreBackups implements Backups {
     }
 
     private StagedBackend backend(ClusterGoal.@Nullable Restore setting, String backend) throws IOException {
-        Catalog catalog = Catalog.outline(store(), file -> {});
+        Catalog catalog = Catalog.outline(store());
         RestorePlan plan = plan(catalog, setting).expanded(store());
         long bump = RevisionBump.of(catalog, RestoreRecord.read(store()), plan.revision())
                 .auto();
@@ -287,6 +282,8 @@ public final class StoreBackups implements Backups {
                 : List.of(catalog.find(setting.timeline()));
         try {
             RestorePlan plan = RestorePlan.of(catalog, candidates, target);
+            requireNothingHidden(
+                    catalog, plan, setting == null || setting.timeline().isEmpty());
             if (target instanceof RestoreTarget.AtTime at) {
                 at.requireCovered(plan);
             }
@@ -302,6 +299,19 @@ public final class StoreBackups implements Backups {
                     e.summary() + ": " + String.join("; ", e.choices())
                             + ". In the restore setting, use the keys timeline and to-revision instead of flags",
                     e);
+        }
+    }
+
+    /** Throws if the state that was asked for may be in backups that this configuration cannot read. */
+    private static void requireNothingHidden(Catalog catalog, RestorePlan plan, boolean isAnyLineage)
+            throws IOException {
+        HiddenBackups later = catalog.hiddenAfter(plan.end());
+        boolean isWanted = plan.target() instanceof RestoreTarget.AtTime at
+                ? later.files().stream().anyMatch(file -> !file.time().isAfter(at.time()))
+                : plan.target() instanceof RestoreTarget.Newest && isAnyLineage;
+        Optional<String> description = later.describe();
+        if (isWanted && description.isPresent()) {
+            throw new IOException("the store has a later state: " + description.get());
         }
     }
 }

@@ -2,24 +2,33 @@ package io.garboard.lifecycle.restore;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.garboard.backup.BackupConfig;
 import io.garboard.backup.BackupFile;
+import io.garboard.backup.BackupProviders;
 import io.garboard.backup.DirectoryStoreProvider;
 import io.garboard.core.command.EncryptionState;
 import io.garboard.core.datadir.BackendOpener;
 import io.garboard.core.datadir.DataDir;
 import io.garboard.core.peer.wire.StagedRestore;
 import io.garboard.core.wal.FaultDisk;
+import io.garboard.encryption.config.KeyServiceCatalog;
+import io.garboard.encryption.local.LocalKeyServiceProvider;
+import io.garboard.lifecycle.selfmanaged.Backups;
 import io.garboard.lifecycle.selfmanaged.ClusterGoal;
 import io.garboard.lifecycle.startup.StartEnvironment;
+import io.garboard.spi.backup.BackupStore;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class StoreBackupsTest {
 
@@ -34,17 +43,80 @@ class StoreBackupsTest {
             Files.write(directory.resolve(file.name()), new byte[1]);
             revision++;
         }
-        StoreBackups backups = new StoreBackups(
-                DataDir.of(new FaultDisk(), Path.of("/data"), null),
-                new DirectoryStoreProvider().open(Map.of("path", directory.toString())),
-                Duration.ofSeconds(1),
-                new UnusedHost(),
-                new StartEnvironment(() -> 0, () -> START, new Random(1), Runnable::run));
+        StoreBackups backups = on(new DirectoryStoreProvider().open(Map.of("path", directory.toString())));
 
         String reason = backups.list(new ClusterGoal.Restore("a", START.plusSeconds(10), 0, ""))
                 .impossible();
 
         assertThat(reason).contains("a clock jumped", "to-revision 1").doesNotContain("add a timeline");
+    }
+
+    private static StoreBackups on(BackupStore store) {
+        return new StoreBackups(
+                DataDir.of(new FaultDisk(), Path.of("/data"), null),
+                store,
+                Duration.ofSeconds(1),
+                new UnusedHost(),
+                new StartEnvironment(() -> 0, () -> START.plusSeconds(3_600), new Random(1), Runnable::run));
+    }
+
+    /** Opens the store in {@code directory}. Listing it needs no key, so the key file need not exist. */
+    private static BackupStore open(Path directory, boolean encrypted) throws IOException {
+        BackupProviders providers = new BackupProviders(
+                List.of(new DirectoryStoreProvider()), new KeyServiceCatalog(List.of(new LocalKeyServiceProvider())));
+        Path file = Files.writeString(
+                directory.resolve("backup.yaml"),
+                "store: {type: directory, path: '" + directory + "'}\n"
+                        + (encrypted
+                                ? "keyService: {provider: local, keyFile: '" + directory.resolve("key") + "'}"
+                                : ""));
+        return providers.open(BackupConfig.read(file, providers));
+    }
+
+    /** Adds a full backup of one lineage, whose revision is also its time in seconds. */
+    private static void addFull(Path directory, long revision, boolean encrypted) throws IOException {
+        BackupFile file = new BackupFile(
+                START.plusSeconds(revision),
+                revision,
+                0,
+                new BackupFile.LineageLabel(7, START),
+                encrypted ? "e".repeat(16) : "a".repeat(16),
+                0,
+                revision,
+                new BackupFile.Keys("", 0, 0));
+        Files.write(directory.resolve(file.name() + (encrypted ? ".aes" : "")), new byte[1]);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aMemberRestoresOnlyWithTheConfigurationThatReadsTheNewestBackup(boolean wasEncrypted, @TempDir Path directory)
+            throws IOException {
+        addFull(directory, 10, wasEncrypted);
+        assertThat(on(open(directory, !wasEncrypted)).list(null).lineages()).isEqualTo(Backups.Lineages.UNKNOWN);
+        addFull(directory, 20, !wasEncrypted);
+
+        Backups.Listing earlier = on(open(directory, wasEncrypted)).list(null);
+        Backups.Listing current = on(open(directory, !wasEncrypted)).list(null);
+
+        assertThat(earlier.lineages()).isEqualTo(Backups.Lineages.UNKNOWN);
+        assertThat(earlier.detail()).contains("revision 20", "keyService");
+        assertThat(current.lineages()).isEqualTo(Backups.Lineages.ONE);
+        assertThat(current.revision()).isEqualTo(20);
+    }
+
+    @Test
+    void aTimeAmongUnreadableBackupsIsRejected(@TempDir Path directory) throws IOException {
+        addFull(directory, 10, true);
+        addFull(directory, 20, false);
+        addFull(directory, 30, true);
+        StoreBackups backups = on(open(directory, true));
+
+        assertThat(backups.list(new ClusterGoal.Restore("a", START.plusSeconds(25), 0, ""))
+                        .impossible())
+                .contains("revision 20", "keyService");
+        assertThat(backups.list(new ClusterGoal.Restore("a", START.plusSeconds(10), 0, ""))
+                        .impossible())
+                .isEmpty();
     }
 
     private static final class UnusedHost implements StoreBackups.Host {

@@ -1,0 +1,126 @@
+package io.garboard.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.garboard.encryption.local.LocalKeyFile;
+import io.garboard.spi.backup.BackupStore;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Retention on a store that damages files or refuses to delete them. */
+class ExpiryTest {
+
+    private final MemoryStore store = new MemoryStore();
+    private final Path directory;
+
+    ExpiryTest(@TempDir Path directory) {
+        this.directory = directory;
+    }
+
+    private void damage(BackupFile file) throws IOException {
+        byte[] content = store.content(file.name());
+        content[content.length - 6] ^= 1;
+    }
+
+    /** Saves a change file and a full backup every ten minutes, from one revision to another. */
+    private static List<BackupFile> age(SteppedWriter writer, long from, long to) throws Exception {
+        List<BackupFile> fulls = new ArrayList<>();
+        for (long revision = from; revision <= to; revision += 10) {
+            writer.pass(Duration.ofMinutes(10));
+            writer.save(revision - 5);
+            fulls.add(writer.backUpNow(revision));
+        }
+        return fulls;
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"keepDaily: 30d", "keepDaily: 0s\nkeepWeekly: 30d", "keepDaily: 0s\nkeepMonthly: 90d"})
+    void aPeriodWhoseFirstBackupIsDamagedKeepsItsSecond(String setting) throws Exception {
+        SteppedWriter writer = new SteppedWriter(directory, store, "keep: 15m", setting);
+        damage(writer.backUpNow(1));
+        List<BackupFile> later = age(writer, 10, 80);
+
+        assertThat(store.files)
+                .containsKey(later.get(0).name())
+                .doesNotContainKey(later.get(1).name());
+    }
+
+    @Test
+    void anIntactOrArchivedFirstBackupIsTheDaysOnlyOne() throws Exception {
+        SteppedWriter writer = new SteppedWriter(directory, store, "keep: 15m");
+        BackupFile first = writer.backUpNow(1);
+        BackupFile second = age(writer, 10, 50).get(0);
+        store.archived.add(first.name());
+        BackupFile sixth = age(writer, 60, 100).get(0);
+
+        assertThat(store.files).containsKey(first.name()).doesNotContainKeys(second.name(), sixth.name());
+    }
+
+    @Test
+    void theChainBeforeADamagedStartOfTheWindowStays() throws Exception {
+        SteppedWriter writer = new SteppedWriter(directory, store, "keep: 15m", "keepDaily: 0s");
+        damage(age(writer, 10, 40).get(3));
+        age(writer, 50, 60);
+
+        RestorePlan plan = writer.plan(new RestoreTarget.AtRevision(45));
+
+        RestorePlan other =
+                plan.avoiding(new UnreadableBackupException(plan.chain().get(0), "it is damaged"));
+        assertThat(writer.read(other)).isEqualTo(writer.member.lines.subList(0, 45));
+    }
+
+    @Test
+    void aCachedDataKeyDoesNotVouchForABackup() throws Exception {
+        LocalKeyFile keys = new LocalKeyFile(directory.resolve("key"), new SecureRandom(), InstantSource.system());
+        keys.create();
+        BackupStore encrypted = new EncryptedStore(store, "local", SteppedCluster.keyService(directory.resolve("key")));
+        SteppedWriter writer = new SteppedWriter(directory, encrypted, "keep: 1m");
+        BackupFile first = writer.backUpNow(1);
+        keys.addVersion();
+        BackupFile second = writer.backUpNow(2);
+        writer.backUpNow(4);
+        encrypted.open(first.name()).close();
+        keys.removeOldVersions();
+        writer.pass(Duration.ofMinutes(2));
+
+        writer.backUpNow(6);
+
+        assertThat(store.files).containsKey(second.name() + ".aes");
+    }
+
+    @Test
+    void anOutageKeepsEveryCandidateAndIsNotWaitedForEachTime() throws Exception {
+        SteppedWriter writer = new SteppedWriter(directory, store);
+        List<BackupFile> fulls = age(writer, 10, 100);
+        store.down = true;
+        Fallbacks fallbacks = new Fallbacks(store);
+        assertThat(fallbacks.choose(fulls.subList(0, 3))).hasSize(3);
+        long requests = store.requests;
+
+        assertThat(fallbacks.choose(fulls)).isEqualTo(fulls);
+        assertThat(store.requests).isEqualTo(requests);
+    }
+
+    @Test
+    void oneRefusedDeleteKeepsNoOtherFile() throws Exception {
+        PromiseStore refusing = new PromiseStore(null, 1000);
+        SteppedWriter writer = new SteppedWriter(directory, refusing, "keep: 1m", "keepDaily: 0s");
+        List<BackupFile> fulls = List.of(writer.backUpNow(1), writer.backUpNow(2), writer.backUpNow(3));
+        refusing.refusesNextDelete = true;
+        writer.pass(Duration.ofMinutes(2));
+
+        assertThatThrownBy(() -> writer.backUpNow(4)).hasMessageContaining("refuses to delete");
+
+        assertThat(Catalog.read(refusing).files()).contains(fulls.get(0)).doesNotContain(fulls.get(1));
+    }
+}

@@ -1,0 +1,165 @@
+package io.garboard.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.garboard.encryption.local.LocalKeyFile;
+import io.garboard.spi.backup.BackupStore;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Backups across a change of {@code keyService}, or a rotation of its key. */
+class KeyChangeTest {
+
+    private static final RestoreTarget NEWEST = new RestoreTarget.Newest();
+
+    private final MemoryStore plain = new MemoryStore();
+    private final Path directory;
+    private final LocalKeyFile keys;
+
+    KeyChangeTest(@TempDir Path directory) throws IOException {
+        this.directory = directory;
+        keys = new LocalKeyFile(directory.resolve("key"), new SecureRandom(), InstantSource.system());
+        keys.create();
+    }
+
+    private BackupStore open(boolean encrypted) throws Exception {
+        return encrypted
+                ? new EncryptedStore(plain, "local", SteppedCluster.keyService(directory.resolve("key")))
+                : plain;
+    }
+
+    /** Saves revision 10, and then revision 20 with the opposite setting. */
+    private SteppedWriter switched(boolean wasEncrypted, Duration pause) throws Exception {
+        SteppedWriter writer = new SteppedWriter(directory, open(wasEncrypted));
+        writer.save(10);
+        writer.pass(pause);
+        writer.store = open(!wasEncrypted);
+        writer.restart();
+        writer.save(20);
+        return writer;
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void anEarlierConfigurationIsToldOfTheLaterBackups(boolean wasEncrypted) throws Exception {
+        SteppedWriter writer = switched(wasEncrypted, Duration.ZERO);
+        assertThat(writer.plan(NEWEST).warnings()).isEmpty();
+
+        writer.store = open(wasEncrypted);
+
+        assertThat(writer.plan(NEWEST).warnings()).singleElement().asString().contains("revision 20", "keyService");
+        Catalog catalog = Catalog.read(writer.store);
+        assertThat(RevisionBump.of(catalog, 10).highest()).isEqualTo(20);
+        List<String> warnings = new ArrayList<>();
+        BackupListing.list(writer.store, catalog, catalog.lineages(), range -> {}, warnings::add);
+        assertThat(warnings).singleElement().asString().contains("revision 20", "keyService");
+    }
+
+    @Test
+    void linksOutrankAClockThatWasSetBack() throws Exception {
+        SteppedWriter writer = switched(true, Duration.ofHours(-1));
+        assertThat(writer.plan(NEWEST).warnings()).isEmpty();
+        writer.store = open(true);
+        assertThat(writer.plan(NEWEST).warnings()).hasSize(1);
+    }
+
+    @Test
+    void timesDecideOnceTheLinkHasExpired() throws Exception {
+        SteppedWriter writer = switched(true, Duration.ZERO);
+        assertThat(plain.files.keySet().removeIf(name -> name.contains("_continues-")))
+                .isTrue();
+        assertThat(writer.plan(NEWEST).warnings()).isEmpty();
+        writer.store = open(true);
+        assertThat(writer.plan(NEWEST).warnings()).hasSize(1);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void recordsOfRestoresOutlastTheChange(boolean wasEncrypted) throws Exception {
+        RestoreRecord restore = new RestoreRecord(2_000_000_000, "a");
+        RejectionRecord rejection = new RejectionRecord("restore-b.1f");
+        restore.writeTo(open(wasEncrypted));
+        rejection.writeTo(open(wasEncrypted));
+
+        assertThat(RestoreRecord.read(open(!wasEncrypted))).containsExactly(restore);
+        assertThat(rejection.isIn(open(!wasEncrypted))).isTrue();
+    }
+
+    @Test
+    void aFullBackupAfterARotationNeedsOnlyTheNewKey() throws Exception {
+        SteppedWriter writer = new SteppedWriter(directory, open(true));
+        writer.save(10);
+        keys.addVersion();
+        writer.backUpNow(20);
+        writer.save(30);
+        keys.removeOldVersions();
+
+        writer.store = open(true);
+
+        assertThat(writer.read(writer.plan(NEWEST))).isEqualTo(writer.member.lines);
+    }
+
+    @Test
+    void aReturningWriterDoesNotUseItsKeyFromBeforeTheRotation() throws Exception {
+        SteppedWriter writer = new SteppedWriter(directory, open(true));
+        writer.save(10);
+        BackupTask first = writer.task;
+        writer.member.chosen = false;
+        first.timelines.followLeadership();
+        writer.member.chosen = true;
+        keys.addVersion();
+        writer.store = open(true);
+        writer.restart();
+        writer.backUpNow(20);
+        writer.task = first;
+        writer.save(30);
+        keys.removeOldVersions();
+
+        writer.store = open(true);
+
+        assertThat(writer.read(writer.plan(NEWEST))).isEqualTo(writer.member.lines);
+    }
+
+    /** Follows the row of "Restore errors" about a lost link. */
+    @Test
+    void theManualsHandmadeLinkWorksInAnEncryptedStore() throws Exception {
+        SteppedWriter writer = new SteppedWriter(directory, open(true));
+        writer.save(10);
+        String parent = writer.timeline();
+        writer.restart();
+        writer.save(20);
+        plain.files.keySet().removeIf(name -> name.contains("_continues-"));
+        BackupFile orphan =
+                Catalog.read(writer.store).lineage(writer.timeline()).last();
+        assertThatThrownBy(() -> NEWEST.plan(Catalog.read(writer.store).find(writer.timeline())))
+                .hasMessageContainingAll(orphan.name(), "or the link");
+
+        Matcher recipe = Pattern.compile("If only the link is lost.*`(TIME_tl-ID_[^`]*\\.aes)`")
+                .matcher(Files.readString(Path.of("../../docs/backup-restore.md")));
+        assertThat(recipe.find())
+                .as("the manual gives the name for an encrypted store")
+                .isTrue();
+        plain.files.put(
+                recipe.group(1)
+                        .replace("_iN", "_i" + orphan.afterIndex())
+                        .replace("PARENT", parent)
+                        .replace("ID", orphan.timeline())
+                        .replace("TIME", BackupFile.text(orphan.time())),
+                new byte[0]);
+
+        assertThat(writer.read(writer.plan(NEWEST))).isEqualTo(writer.member.lines);
+    }
+}
