@@ -1,0 +1,176 @@
+package io.garboard.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.garboard.backup.PromiseStore.Saved;
+import io.garboard.spi.backup.BackupStore;
+import java.io.IOException;
+import java.time.DayOfWeek;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.ZoneOffset;
+import java.time.temporal.TemporalAdjusters;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Function;
+
+/** The four promises of docs/backup-restore.md. The expected values come from the run's records, not the catalog. */
+record PromiseChecks(PromiseRun run) {
+
+    private static final String RESTORE = "promise 1: a restore gives what was asked for, or says what it leaves out";
+    static final String RETENTION = "promise 2: what retention promises can be restored";
+    private static final String GAPS = "promise 3: a gap has a cause, and is counted";
+    private static final String RECOVERY = "promise 4: a working store gets backups, and keeps others' files";
+
+    /** A finished restore: its data, and everything that the command warns of. */
+    record Restored(RestorePlan plan, List<String> lines, List<String> warnings) {}
+
+    /** Restores as {@code garboard backup restore} or a self-managed member does. The timeline may be empty. */
+    Restored restore(PromiseSettings settings, RestoreTarget target, String timeline) throws IOException {
+        BackupStore store = run.open(settings);
+        Catalog catalog = run.random.nextBoolean()
+                ? Catalog.read(store)
+                : Catalog.outline(store).expandAround(store, target);
+        RestorePlan first =
+                RestorePlan.of(catalog, timeline.isEmpty() ? catalog.heads() : List.of(catalog.find(timeline)), target);
+        List<String> lines = new ArrayList<>();
+        RestorePlan plan = ChainReader.withFallback(store, first, attempt -> {
+                    lines.addAll(FakeMember.restore(store, attempt.chain(), attempt.revision()));
+                    return new ChainReader.Result(attempt, run.current().member.encryption, List.of(), 0);
+                })
+                .plan();
+        List<String> warnings = new ArrayList<>(plan.warnings());
+        plan.shortfall().ifPresent(warnings::add);
+        Restored restored = new Restored(plan, lines, warnings);
+        checkRestored(restored, target, timeline);
+        run.count("restores");
+        return restored;
+    }
+
+    private void checkRestored(Restored restored, RestoreTarget target, String timeline) {
+        BackupFile end = restored.plan().end();
+        PromiseLineage source = run.owner(end.timeline());
+        long revision = target instanceof RestoreTarget.AtRevision at ? at.revision() : end.revision();
+        assertThat(restored.lines()).as(RESTORE).isEqualTo(source.member.lines.subList(0, (int) revision));
+        Instant until = target instanceof RestoreTarget.AtTime at ? at.time() : Instant.MAX;
+        assertThat(end.time()).as(RESTORE).isBeforeOrEqualTo(until);
+        for (Saved saved : run.store.present()) {
+            BackupFile file = saved.file();
+            PromiseLineage writer = run.owner(file.timeline());
+            boolean isLater = run.lineages.indexOf(writer) > run.lineages.indexOf(source);
+            boolean isPassedOver = !(target instanceof RestoreTarget.AtRevision)
+                    && !file.time().isAfter(until)
+                    && (writer == source ? file.revision() > revision : isLater && timeline.isEmpty());
+            // A lineage that a restore could not see stays current, so it can be chosen without a warning.
+            if (isPassedOver || (isLater && !run.hasSwitchedEncryption())) {
+                assertThat(restored.warnings())
+                        .as("%s: %s gives %s, although there is %s", RESTORE, target, end.name(), saved.name())
+                        .isNotEmpty();
+                run.count(isLater ? "replaced lineages" : "newer files left out");
+                return;
+            }
+        }
+    }
+
+    private Restored mustRestore(String promise, PromiseSettings settings, RestoreTarget target, String timeline) {
+        try {
+            return restore(settings, target, timeline);
+        } catch (IOException e) {
+            throw new AssertionError(promise + ": " + target + " fails", e);
+        }
+    }
+
+    /** No error is accepted for a revision that the readable files hold. */
+    void checkSomeRevision(PromiseSettings settings, PromiseLineage lineage) {
+        List<Saved> good = run.readable(settings, run.store.present());
+        List<Long> revisions = List.copyOf(lineage.restorable(good));
+        if (!revisions.isEmpty()) {
+            String timeline = StoredLineage.end(lineage.own(good)).timeline();
+            mustRestore(RETENTION, settings, new RestoreTarget.AtRevision(run.any(revisions)), timeline);
+        }
+    }
+
+    /** Whatever the store could restore of the promised times before a step, it can restore after it. */
+    void checkDeletions(List<Saved> before) {
+        List<Saved> after = run.store.present();
+        if (!Set.copyOf(after).containsAll(before)) {
+            run.count("expiries");
+            for (PromiseLineage lineage : run.lineages) {
+                Set<String> lost = promised(lineage, before, Duration.ZERO);
+                lost.removeAll(promised(lineage, after, Duration.ofDays(10_000)));
+                assertThat(lost).as(RETENTION).isEmpty();
+            }
+        }
+    }
+
+    private Set<String> promised(PromiseLineage lineage, List<Saved> files, Duration longer) {
+        Retention keep = run.settings().config().retention();
+        Instant now = run.now.minus(longer);
+        List<Saved> good = run.readable(run.settings(), files);
+        Set<String> promised = new TreeSet<>();
+        for (long revision : lineage.restorable(good)) {
+            PromiseLineage.Write write = lineage.writes.get(revision);
+            if (write != null && write.time().isAfter(now.minus(keep.all()))) {
+                promised.add("revision " + revision);
+            }
+        }
+        List<BackupFile> own = lineage.own(good);
+        promised.addAll(periods(own, now.minus(keep.daily()), day -> "day " + day));
+        promised.addAll(periods(
+                own,
+                now.minus(keep.weekly()),
+                day -> "week " + day.with(TemporalAdjusters.previousOrSame(DayOfWeek.MONDAY))));
+        promised.addAll(periods(own, now.minus(keep.monthly()), day -> "month " + day.withDayOfMonth(1)));
+        return promised;
+    }
+
+    private static List<String> periods(List<BackupFile> files, Instant since, Function<LocalDate, String> period) {
+        return files.stream()
+                .filter(file -> file.isFull() && file.time().isAfter(since))
+                .map(file -> period.apply(LocalDate.ofInstant(file.time(), ZoneOffset.UTC)))
+                .toList();
+    }
+
+    /** Call once the writer has caught up with a working store. */
+    void checkCaughtUp() {
+        assertThat(run.store.deletedOthers()).as(RECOVERY).isEmpty();
+        PromiseLineage lineage = run.current();
+        List<BackupFile> saved = lineage.own(run.store.history.stream()
+                .filter(file -> file.keyId().isEmpty() != run.settings().encrypts())
+                .toList());
+        assertThat(saved).as(RECOVERY).isNotEmpty();
+        String timeline = StoredLineage.end(saved).timeline();
+        assertThat(mustRestore(RECOVERY, run.settings(), new RestoreTarget.Newest(), timeline)
+                        .lines())
+                .as(RECOVERY)
+                .isEqualTo(lineage.member.lines);
+        checkGaps(lineage, saved);
+    }
+
+    /** A gap begins with a revision that no file ever held, after one that some file did. */
+    private void checkGaps(PromiseLineage lineage, List<BackupFile> saved) {
+        TreeSet<Long> held = new TreeSet<>();
+        for (BackupFile file : saved) {
+            for (long revision = file.isFull() ? file.revision() : file.after() + 1;
+                    revision <= file.revision();
+                    revision++) {
+                held.add(revision);
+            }
+        }
+        for (long revision : held.headSet(held.last())) {
+            PromiseLineage.Write next = lineage.writes.get(revision + 1);
+            if (!held.contains(revision + 1) && next.time().isAfter(run.now.minus(run.shortestKeep()))) {
+                assertThat(lineage.member.compacted)
+                        .as("%s: revision %s is missing, and not compacted", GAPS, revision + 1)
+                        .isGreaterThan(revision);
+                assertThat(run.gaps())
+                        .as("%s: revision %s is missing", GAPS, revision + 1)
+                        .isGreaterThan(next.gaps());
+                run.count("gaps");
+            }
+        }
+    }
+}
