@@ -38,8 +38,7 @@ final class PromiseLineage {
                 revisions.add(file.revision());
                 reached = file.revision();
             } else if (file.after() <= reached) {
-                long from = revisions.contains(file.after()) ? file.after() : reached;
-                for (long revision = from; revision <= file.revision(); revision++) {
+                for (long revision = revisions.ceiling(file.after()); revision <= file.revision(); revision++) {
                     revisions.add(revision);
                 }
                 reached = file.revision();
