@@ -20,7 +20,6 @@ import io.garboard.encryption.member.KeyringAdminService.KeyringChangeException;
 import io.garboard.encryption.member.KeyringAdminService.OutdatedException;
 import io.garboard.spi.encryption.KeyServiceException;
 import java.io.IOException;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -50,10 +49,11 @@ final class EncryptionController {
     private final PeerEncryptionPoll peers;
     private final ReencryptionScan scan;
     private final EpochAudit audit;
+    private final EncryptionClock clock;
     private String lastFailure = "";
     private List<String> lastDissenters = List.of();
     private long nextKekRotationNanos;
-    private long nextServiceChangeNanos = System.nanoTime();
+    private long nextServiceChangeNanos;
 
     /** The state version at which rows outside the prefixes were found to block a data key's destruction, or -1. */
     private long blockedVersion = -1;
@@ -65,7 +65,10 @@ final class EncryptionController {
             KeyringAdminService keyrings,
             KeyringUnwrapper unwrapper,
             PeerEncryptionPoll peers,
-            ValueCipher cipher) {
+            ValueCipher cipher,
+            EncryptionClock clock) {
+        this.clock = clock;
+        this.nextServiceChangeNanos = clock.nanoTime();
         this.core = core;
         this.settings = settings;
         this.rules = rules;
@@ -74,8 +77,7 @@ final class EncryptionController {
         this.peers = peers;
         this.scan = new ReencryptionScan(core, cipher);
         this.audit = new EpochAudit(core, cipher);
-        this.nextKekRotationNanos =
-                System.nanoTime() + settings.rotateKekEvery().toNanos();
+        this.nextKekRotationNanos = clock.nanoTime() + settings.rotateKekEvery().toNanos();
     }
 
     /** Runs one step if this member is the leader. Returns the pause before the next attempt, in milliseconds. */
@@ -123,8 +125,8 @@ final class EncryptionController {
         if (unwrapper.isPending()) {
             return POLL_MILLIS;
         }
-        if (System.nanoTime() - nextServiceChangeNanos >= 0) {
-            nextServiceChangeNanos = System.nanoTime() + SERVICE_CHANGE_NANOS;
+        if (clock.nanoTime() - nextServiceChangeNanos >= 0) {
+            nextServiceChangeNanos = clock.nanoTime() + SERVICE_CHANGE_NANOS;
             if (keyrings.changeService(keyring)) {
                 return 1;
             }
@@ -192,10 +194,10 @@ final class EncryptionController {
     private void rotateOnSchedule(Keyring keyring)
             throws KeyServiceException, KeyringChangeException, InterruptedException {
         if (!settings.rotateDekEvery().isZero()
-                && keyring.active().created().plus(settings.rotateDekEvery()).isBefore(Instant.now())) {
+                && keyring.active().created().plus(settings.rotateDekEvery()).isBefore(clock.instant())) {
             keyrings.addEpoch();
-        } else if (!settings.rotateKekEvery().isZero() && System.nanoTime() - nextKekRotationNanos >= 0) {
-            nextKekRotationNanos = System.nanoTime() + settings.rotateKekEvery().toNanos();
+        } else if (!settings.rotateKekEvery().isZero() && clock.nanoTime() - nextKekRotationNanos >= 0) {
+            nextKekRotationNanos = clock.nanoTime() + settings.rotateKekEvery().toNanos();
             if (unwrapper.serviceStatus().rewrapNeeded()) {
                 keyrings.rewrap();
             }

@@ -15,7 +15,6 @@ import io.garboard.encryption.keyring.KeyringEditor;
 import io.garboard.encryption.keyring.KeyringUnwrapper;
 import io.garboard.encryption.keyring.UnwrappedKeyring;
 import io.garboard.spi.encryption.KeyServiceException;
-import java.time.Instant;
 import java.util.LinkedHashSet;
 import java.util.Objects;
 import java.util.Set;
@@ -42,13 +41,16 @@ public final class KeyringAdminService {
     private final KeyringEditor editor;
     private final KeyringStatusReport report;
     private final KeyServiceChange serviceChange;
+    private final EncryptionClock clock;
 
     KeyringAdminService(
             EncryptionService core,
             EncryptionSettings settings,
             KeyringUnwrapper unwrapper,
             PeerEncryptionPoll peers,
-            ClearSecrets clearSecrets) {
+            ClearSecrets clearSecrets,
+            EncryptionClock clock) {
+        this.clock = clock;
         this.core = core;
         this.settings = settings;
         this.unwrapper = unwrapper;
@@ -206,7 +208,7 @@ public final class KeyringAdminService {
     /** Retires the oldest data key in use, which deletes its key material from the keyring. */
     void retireOldest(EncryptionState state, Keyring keyring) throws KeyringChangeException, InterruptedException {
         int epoch = keyring.inUse().get(0).number();
-        replace(state, keyring.retired(epoch, Instant.now()), false);
+        replace(state, keyring.retired(epoch, clock.instant()), false);
         LOG.info("epoch {} is retired: its seed is destroyed", epoch);
     }
 

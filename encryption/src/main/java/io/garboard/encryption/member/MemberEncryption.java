@@ -55,7 +55,8 @@ public final class MemberEncryption implements EncryptionRules.Source, AutoClose
             EncryptionService core,
             @Nullable EncryptionSettings settings,
             @Nullable KeyringUnwrapper unwrapper,
-            MemberThreads threads) {
+            MemberThreads threads,
+            EncryptionClock clock) {
         this.timer = threads.worker("encryption-timer", 1, Integer.MAX_VALUE);
         this.core = core;
         this.unwrapper = unwrapper;
@@ -83,22 +84,32 @@ public final class MemberEncryption implements EncryptionRules.Source, AutoClose
             keyringAdmin = null;
             return;
         }
-        PeerEncryptionPoll peers = new PeerEncryptionPoll(core::ask, settings, System::nanoTime);
-        keyringAdmin = new KeyringAdminService(core, settings, unwrapper, peers, clearSecrets);
+        PeerEncryptionPoll peers = new PeerEncryptionPoll(core::ask, settings, clock::nanoTime);
+        keyringAdmin = new KeyringAdminService(core, settings, unwrapper, peers, clearSecrets, clock);
         controller = threads.poll(
                 "encryption-controller",
-                new EncryptionController(core, settings, this, keyringAdmin, unwrapper, peers, cipher)::attempt);
+                new EncryptionController(core, settings, this, keyringAdmin, unwrapper, peers, cipher, clock)::attempt);
     }
 
     /** Creates the encryption layer of a member that has no {@code --encryption-config}. */
     public static MemberEncryption notConfigured(EncryptionService core) {
-        return new MemberEncryption(core, null, null, MemberThreads.system());
+        return new MemberEncryption(core, null, null, MemberThreads.system(), EncryptionClock.SYSTEM);
     }
 
     /** Starts the encryption layer. The caller starts the unwrapper, and closes it after closing the result. */
     public static MemberEncryption start(
             EncryptionService core, EncryptionSettings settings, KeyringUnwrapper unwrapper, MemberThreads threads) {
-        return new MemberEncryption(core, settings, unwrapper, threads);
+        return start(core, settings, unwrapper, threads, EncryptionClock.SYSTEM);
+    }
+
+    /** Starts the encryption layer on the given clock. Without settings and unwrapper, it is not configured. */
+    public static MemberEncryption start(
+            EncryptionService core,
+            @Nullable EncryptionSettings settings,
+            @Nullable KeyringUnwrapper unwrapper,
+            MemberThreads threads,
+            EncryptionClock clock) {
+        return new MemberEncryption(core, settings, unwrapper, threads, clock);
     }
 
     public static List<ByteString> bytes(List<String> texts) {

@@ -18,8 +18,7 @@ import io.garboard.encryption.keyring.KeyringEditor;
 import io.garboard.encryption.keyring.KeyringUnwrapper;
 import io.garboard.encryption.member.MemberEncryption;
 import io.garboard.encryption.member.StateDecryption;
-import io.garboard.health.Problem;
-import io.garboard.health.ProblemCode;
+import io.garboard.health.Check;
 import io.garboard.proxy.encryption.EncryptionMeters;
 import io.garboard.proxy.encryption.MeteredKeyService;
 import io.garboard.proxy.metrics.MetricsRegistry;
@@ -34,7 +33,6 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -164,23 +162,8 @@ final class EncryptionWiring implements AutoCloseable {
         };
     }
 
-    void check(Consumer<Problem> found) {
-        if (unwrapper == null) {
-            if (!encryption.hasOpenedKeyring()) {
-                found.accept(ProblemCode.KEYRING_CLOSED
-                        .of("The data is encrypted, and the member has no key service")
-                        .withNextStep("Restart it with --encryption-config."));
-            }
-            return;
-        }
-        if (!encryption.hasOpenedKeyring() || (unwrapper.latest() != null && unwrapper.keyring() == null)) {
-            found.accept(ProblemCode.KEYRING_CLOSED.of(
-                    "Encrypted values cannot be read or written: " + encryption.keyProblem()));
-        }
-        String failure = unwrapper.serviceStatus().failure();
-        if (!failure.isEmpty()) {
-            found.accept(ProblemCode.KEY_SERVICE_DOWN.of("The key service fails: " + failure));
-        }
+    Check check() {
+        return new KeyringCheck(encryption, unwrapper);
     }
 
     MemberEncryption encryption() {

@@ -123,7 +123,7 @@ public final class MemberAssembly implements ServerAssembly {
         try {
             encryption =
                     EncryptionWiring.start(encryptionConfig, keyServices, member.encryption(), member.kv(), metrics);
-            health.add(encryption::check);
+            health.add(encryption.check());
             proxy = new ProxyServer(
                     config.proxy().api(),
                     EventLoops.ofProxy(),

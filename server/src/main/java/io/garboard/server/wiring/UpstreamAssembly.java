@@ -7,6 +7,7 @@ import io.garboard.core.task.MemberThreads;
 import io.garboard.core.task.ProcessThreads;
 import io.garboard.encryption.config.EncryptionConfig;
 import io.garboard.encryption.config.KeyServiceCatalog;
+import io.garboard.encryption.member.EncryptionClock;
 import io.garboard.etcdproxy.encryption.SharedEncryption;
 import io.garboard.etcdproxy.takeover.UpstreamSuccession;
 import io.garboard.proxy.ProxyServer;
@@ -89,7 +90,7 @@ public final class UpstreamAssembly implements ProxyProcess.Assembly {
                     null,
                     config.kubernetes());
             shared.join(threads);
-            shared.awaitWritable();
+            shared.awaitWritable(EncryptionClock.SYSTEM);
             proxy.start();
             return new RunningProxy(proxy, parts);
         } catch (IOException e) {

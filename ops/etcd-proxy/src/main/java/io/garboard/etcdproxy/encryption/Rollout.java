@@ -1,11 +1,11 @@
 package io.garboard.etcdproxy.encryption;
 
 import io.garboard.core.peer.wire.PeerEncryptionResponse;
+import io.garboard.encryption.member.EncryptionClock;
 import io.garboard.etcdproxy.encryption.ProxyRegister.Register;
 import io.garboard.etcdproxy.encryption.ProxyRegister.Registered;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,17 +33,17 @@ final class Rollout {
         return inProgress;
     }
 
-    void awaitWritable(LongSupplier nanoClock) throws InterruptedException {
-        long began = nanoClock.getAsLong();
+    void awaitWritable(EncryptionClock clock) throws InterruptedException {
+        long began = clock.nanoTime();
         if (hasPendingPrefixes()) {
             LOG.info("waiting for other proxies to register before encryption starts");
         }
         while (hasPendingPrefixes() && !inProgress && shared.error().isEmpty()) {
-            if (nanoClock.getAsLong() - began > START_NANOS) {
+            if (clock.nanoTime() - began > START_NANOS) {
                 LOG.warn("encryption has not started; writes under the configured prefixes fail until it does");
                 return;
             }
-            TimeUnit.MILLISECONDS.sleep(50);
+            clock.sleep(50);
         }
     }
 

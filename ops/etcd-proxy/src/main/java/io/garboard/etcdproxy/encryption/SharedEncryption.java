@@ -12,6 +12,7 @@ import io.garboard.core.service.MemberView;
 import io.garboard.core.service.ResponseCallback;
 import io.garboard.core.task.MemberThreads;
 import io.garboard.core.task.Poller;
+import io.garboard.encryption.member.EncryptionClock;
 import io.garboard.encryption.member.MemberEncryption;
 import java.io.IOException;
 import java.util.List;
@@ -39,7 +40,6 @@ public final class SharedEncryption implements EncryptionService, AutoCloseable 
     private static final long INTERVAL_MILLIS = 500;
 
     private final Member upstream;
-    private final LongSupplier nanoClock;
     private final UpstreamRows rows;
     private final SharedStateKey shared;
     private final ProxyRegister register;
@@ -55,7 +55,6 @@ public final class SharedEncryption implements EncryptionService, AutoCloseable 
     /** Reads the encryption state from the upstream. {@code name} identifies this proxy in status reports. */
     public SharedEncryption(Member upstream, String name, LongSupplier nanoClock) throws IOException {
         this.upstream = upstream;
-        this.nanoClock = nanoClock;
         rows = new UpstreamRows(upstream.kv());
         shared = new SharedStateKey(upstream.kv());
         register = new ProxyRegister(upstream, name, this::ownStatus, nanoClock);
@@ -76,8 +75,8 @@ public final class SharedEncryption implements EncryptionService, AutoCloseable 
      * Waits until writes under the configured prefixes are accepted, or the keyring turns out to be unusable. The wait
      * is bounded, so that other keys are served while the key service is down or the upstream has an alarm.
      */
-    public void awaitWritable() throws InterruptedException {
-        rollout.awaitWritable(nanoClock);
+    public void awaitWritable(EncryptionClock clock) throws InterruptedException {
+        rollout.awaitWritable(clock);
     }
 
     private long refresh() {
