@@ -59,6 +59,12 @@ public final class LocalKeyFile {
             try {
                 // A hard link, unlike a rename, never replaces an existing file.
                 Files.createLink(path, temporary);
+            } catch (FileAlreadyExistsException e) {
+                throw new FileAlreadyExistsException(
+                        path.toString(),
+                        null,
+                        "already exists, and is unchanged. Keep it: whatever it has encrypted needs it."
+                                + " To get a new key, run garboard keyring add-local-version");
             } finally {
                 Files.delete(temporary);
             }

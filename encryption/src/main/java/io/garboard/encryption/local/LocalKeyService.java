@@ -85,7 +85,8 @@ final class LocalKeyService implements KeyEncryptionService {
             throw new KeyServiceException(
                     UNAVAILABLE,
                     "there is no key file " + path
-                            + ": restore it, or create a new one with 'garboard keyring init-local --file " + path
+                            + ": restore it, since a new key decrypts nothing. If there never was one, run 'garboard keyring init-local --file "
+                            + path
                             + "'",
                     e);
         } catch (LocalKeyFile.BadKeyFileException e) {

@@ -57,7 +57,10 @@ final class LocalKeyFileTest {
     @Test
     void isNeverOverwritten() throws Exception {
         String id = file.create();
-        assertThatThrownBy(file::create).isInstanceOf(FileAlreadyExistsException.class);
+        assertThatThrownBy(file::create)
+                .isInstanceOf(FileAlreadyExistsException.class)
+                .hasMessageStartingWith(path + ": already exists")
+                .hasMessageContaining("add-local-version");
         assertThat(file.read()).extracting(LocalKey::id).containsExactly(id);
         try (Stream<Path> files = Files.list(directory)) {
             assertThat(files).containsExactly(path);

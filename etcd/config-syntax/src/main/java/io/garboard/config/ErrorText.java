@@ -44,7 +44,7 @@ public final class ErrorText {
         } else if (failure instanceof AccessDeniedException) {
             return "permission denied; check the owner and mode";
         } else if (failure instanceof FileAlreadyExistsException || failure instanceof DirectoryNotEmptyException) {
-            return "already exists; move it away or choose another path";
+            return "already exists; choose another path";
         }
         return failure instanceof NotDirectoryException ? "not a directory; check the path" : "I/O error";
     }
