@@ -119,6 +119,13 @@ public final class KeyringEditor {
         }
     }
 
+    /** Unwraps every unretired data key, as a starting member does, and wipes it again. */
+    public void verify(Keyring keyring) throws KeyServiceException {
+        for (Keyring.Epoch epoch : keyring.inUse()) {
+            unwrap(keyring, epoch).wipe();
+        }
+    }
+
     /** Creates a keyring with a random ID and one new data key. */
     public Keyring create() throws KeyServiceException {
         Keyring.Id id = Keyring.Id.random(random);
@@ -154,7 +161,11 @@ public final class KeyringEditor {
      * @throws KeyServiceException UNAVAILABLE if a data key is not in memory, or any failure of the key service
      */
     public Keyring rewrapFromMemory(UnwrappedKeyring unwrapped) throws KeyServiceException {
-        Keyring keyring = unwrapped.keyring();
+        return rewrapFromMemory(unwrapped.keyring(), unwrapped);
+    }
+
+    /** Like {@link #rewrapFromMemory(UnwrappedKeyring)}, for another generation of the same keyring. */
+    public Keyring rewrapFromMemory(Keyring keyring, UnwrappedKeyring unwrapped) throws KeyServiceException {
         Map<Integer, WrappedKey> seeds = new HashMap<>();
         for (Keyring.Epoch epoch : keyring.inUse()) {
             byte[] seed = new byte[epoch.algorithm().seedBytes()];
@@ -198,6 +209,8 @@ public final class KeyringEditor {
         random.nextBytes(seed);
         try {
             WrappedKey wrapped = service.wrap(seed, context(id, number));
+            // A service may allow wrapping with a key, and deny unwrapping.
+            Arrays.fill(service.unwrap(wrapped, context(id, number)), (byte) 0);
             Instant now = clock.instant().truncatedTo(ChronoUnit.MILLIS);
             return Keyring.Epoch.of(number, ALGORITHM, provider, wrapped, now);
         } finally {

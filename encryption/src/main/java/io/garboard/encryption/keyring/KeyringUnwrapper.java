@@ -9,6 +9,8 @@ import io.garboard.core.task.Poller;
 import io.garboard.spi.encryption.KeyServiceException;
 import io.garboard.spi.encryption.KeyServiceStatus;
 import io.garboard.spi.encryption.WrappedKey;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.LongSupplier;
@@ -19,6 +21,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Keeps the replicated keyring's seeds (data keys) unwrapped in memory. It unwraps new ones, polls the key service's
  * health, retries during an outage, and wipes the seeds if the outage lasts too long.
+ *
+ * <p>Seeds in memory would hide a lost KEK until the next start. So each poll, and each new wrapping, is followed by one
+ * unwrap of each data key, whose result is {@link #unwrapFailure}.
  *
  * <h2>Threads</h2>
  * {@link #step} blocks on the key service, and must be called by one thread at a time: the poller that {@link #start}
@@ -33,6 +38,9 @@ public final class KeyringUnwrapper implements UnwrappedKeyring.Source, AutoClos
 
     private static final Logger LOG = LoggerFactory.getLogger(KeyringUnwrapper.class);
 
+    /** How many polls in a row must fail before an {@link #unwrapFailure} is more than a throttled call. */
+    private static final int FAILURES_REPORTED = 3;
+
     private final KeyringEditor editor;
     private final Settings settings;
     private final LongSupplier clock;
@@ -45,9 +53,16 @@ public final class KeyringUnwrapper implements UnwrappedKeyring.Source, AutoClos
     private volatile boolean everUnwrapped;
     private volatile @Nullable WrappedKey probe;
 
-    /** Written only by {@link #step}, as are {@link #nextPollMillis} and {@link #failures}. */
+    /** Written only by {@link #step}, as are the fields below. */
     private volatile ServiceHealth health = new ServiceHealth(false, 0, "", null);
 
+    private volatile String unwrapFailure = "";
+
+    /** The wrapped keys that were sent to the key service since the last poll, with their failures. */
+    private final Map<Keyring.Epoch, Optional<KeyServiceException>> tried = new HashMap<>();
+
+    private boolean hasPassedCheck;
+    private boolean isRetryScheduled;
     private long nextPollMillis = Long.MIN_VALUE;
     private int failures;
 
@@ -183,6 +198,11 @@ public final class KeyringUnwrapper implements UnwrappedKeyring.Source, AutoClos
                                 .isEmpty());
     }
 
+    /** Returns why a start could not unwrap a data key, although the service responded; empty if it could. */
+    public String unwrapFailure() {
+        return latest == null ? "" : unwrapFailure;
+    }
+
     /** Returns the last {@link KeyringEditor#probe}; null if there is no previous service, or the last poll failed. */
     public @Nullable WrappedKey probe() {
         return probe;
@@ -262,7 +282,13 @@ public final class KeyringUnwrapper implements UnwrappedKeyring.Source, AutoClos
     public synchronized void start(MemberThreads threads) {
         poller = threads.poll("keyring-unwrapper", () -> {
             boolean wasHealthy = isUnwrapping();
+            boolean couldUnwrap = unwrapFailure.isEmpty();
             long pauseMillis = step();
+            if (couldUnwrap && !unwrapFailure.isEmpty()) {
+                LOG.warn("a start could not unwrap the keyring now: {}", unwrapFailure);
+            } else if (!couldUnwrap && unwrapFailure.isEmpty()) {
+                LOG.info("the keyring can be unwrapped again");
+            }
             if (wasHealthy && !isUnwrapping()) {
                 LOG.warn("key service failed: {}", serviceStatus().failure());
             } else if (!wasHealthy && isUnwrapping()) {
@@ -279,8 +305,7 @@ public final class KeyringUnwrapper implements UnwrappedKeyring.Source, AutoClos
      */
     long step() {
         long startedMillis = clock.getAsLong();
-        boolean polled = startedMillis >= nextPollMillis;
-        if (polled) {
+        if (startedMillis >= nextPollMillis) {
             poll(startedMillis);
         }
         UnwrappedKeyring present = latest;
@@ -288,7 +313,14 @@ public final class KeyringUnwrapper implements UnwrappedKeyring.Source, AutoClos
         if (present != null
                 && !present.isComplete()
                 && (health.failure() == null || (editor.hasPreviousServices() && !expired))) {
-            unwrapMissing(present, polled);
+            unwrapMissing(present);
+        }
+        if (hasPassedCheck) {
+            String failure = present == null ? "" : verify(present.keyring());
+            unwrapFailure = failures < FAILURES_REPORTED ? "" : failure;
+        }
+        if (!isRetryScheduled) {
+            failures = 0;
         }
         expire();
         long dueMillis = expired ? nextPollMillis : Math.min(nextPollMillis, expiryMillis());
@@ -296,13 +328,16 @@ public final class KeyringUnwrapper implements UnwrappedKeyring.Source, AutoClos
     }
 
     private void poll(long nowMillis) {
+        tried.clear();
+        isRetryScheduled = false;
+        hasPassedCheck = false;
         try {
             KeyServiceStatus status = guarded(editor::check);
             WrappedKey last = probe;
             if (editor.hasPreviousServices() && (last == null || !last.keyId().equals(status.currentKeyId()))) {
                 probe = guarded(editor::probe);
             }
-            failures = 0;
+            hasPassedCheck = true;
             nextPollMillis = nowMillis + settings.pollMillis();
             health = new ServiceHealth(true, nowMillis, status.currentKeyId(), null);
         } catch (KeyServiceException e) {
@@ -311,11 +346,39 @@ public final class KeyringUnwrapper implements UnwrappedKeyring.Source, AutoClos
         }
     }
 
-    /** Records a failed health check or unwrap, and schedules a retry. The backoff grows until a check succeeds. */
+    /** Returns the first failure to unwrap a data key of the keyring, or an empty string. */
+    private String verify(Keyring keyring) {
+        for (Keyring.Epoch epoch : keyring.inUse()) {
+            try {
+                if (!tried.containsKey(epoch)) {
+                    unwrap(keyring, epoch).wipe();
+                }
+                throwIfFailed(epoch);
+            } catch (KeyServiceException e) {
+                return "epoch " + epoch.number() + " needs key " + epoch.keyId() + ": " + describe(e);
+            }
+        }
+        return "";
+    }
+
+    private void throwIfFailed(Keyring.Epoch epoch) throws KeyServiceException {
+        Optional<KeyServiceException> failure = tried.getOrDefault(epoch, Optional.empty());
+        if (failure.isPresent()) {
+            throw failure.get();
+        }
+    }
+
+    /** Brings the next poll forward. The backoff grows until a poll and its unwraps succeed. */
+    private void scheduleRetry(long nowMillis) {
+        if (!isRetryScheduled) {
+            isRetryScheduled = true;
+            long pause = settings.retryMinMillis() << Math.min(failures++, 20);
+            nextPollMillis = nowMillis + Math.min(pause, settings.retryMaxMillis());
+        }
+    }
+
     private void failed(KeyServiceException failure, long nowMillis) {
-        long pause = settings.retryMinMillis() << Math.min(failures, 20);
-        failures++;
-        nextPollMillis = nowMillis + Math.min(pause, settings.retryMaxMillis());
+        scheduleRetry(nowMillis);
         ServiceHealth before = health;
         health = new ServiceHealth(before.everSucceeded, before.lastSuccessMillis, before.currentKeyId, failure);
     }
@@ -336,40 +399,47 @@ public final class KeyringUnwrapper implements UnwrappedKeyring.Source, AutoClos
         T call() throws KeyServiceException;
     }
 
-    private void unwrapMissing(UnwrappedKeyring present, boolean polled) {
+    private void unwrapMissing(UnwrappedKeyring present) {
         boolean[] down = new boolean[1];
-        UnwrappedKeyring tried = UnwrappedKeyring.unwrap(present.keyring(), present, (ring, epoch) -> {
-            Optional<KeyServiceException> before = present.failure(epoch.number());
-            // An immediate retry cannot fix WRONG_KEY, so retry only after the next health check.
-            boolean wrongKey = before.isPresent() && before.get().kind() == WRONG_KEY;
-            if (down[0] || (wrongKey && !polled)) {
+        UnwrappedKeyring result = UnwrappedKeyring.unwrap(present.keyring(), present, (ring, epoch) -> {
+            throwIfFailed(epoch);
+            if (down[0]) {
                 return throwLastFailure(present, ring, epoch);
             }
-            return unwrap(ring, epoch, down);
+            try {
+                return unwrap(ring, epoch);
+            } catch (KeyServiceException e) {
+                if (e.kind() != WRONG_KEY) {
+                    down[0] = true;
+                    failed(e, clock.getAsLong());
+                }
+                throw e;
+            }
         });
         synchronized (this) {
             UnwrappedKeyring newer = latest;
             if (newer == null) {
-                tried.wipe();
+                result.wipe();
             } else if (newer == present) {
-                replace(tried);
+                replace(result);
             } else {
                 UnwrappedKeyring merged = UnwrappedKeyring.unwrap(
-                        newer.keyring(), tried, (ring, epoch) -> throwLastFailure(newer, ring, epoch));
+                        newer.keyring(), result, (ring, epoch) -> throwLastFailure(newer, ring, epoch));
                 replace(merged);
-                tried.wipeAllBut(merged);
+                result.wipeAllBut(merged);
             }
         }
     }
 
-    private UnwrappedKeyring.Seed unwrap(Keyring ring, Keyring.Epoch epoch, boolean[] down) throws KeyServiceException {
+    private UnwrappedKeyring.Seed unwrap(Keyring ring, Keyring.Epoch epoch) throws KeyServiceException {
         try {
-            return guarded(() -> editor.unwrap(ring, epoch));
+            UnwrappedKeyring.Seed seed = guarded(() -> editor.unwrap(ring, epoch));
+            tried.put(epoch, Optional.empty());
+            return seed;
         } catch (KeyServiceException e) {
-            if (e.kind() != WRONG_KEY) {
-                down[0] = true;
-                failed(e, clock.getAsLong());
-            }
+            // WRONG_KEY is retried too: a KMS plugin reports throttling in the same way.
+            tried.put(epoch, Optional.of(e));
+            scheduleRetry(clock.getAsLong());
             throw e;
         }
     }

@@ -129,7 +129,7 @@ abstract class EncryptedCall<Q, T> implements ResponseCallback<T> {
     private void decryptAndSucceed(T response) {
         T decrypted;
         try {
-            decrypted = decrypt(response, rulesOfResponse());
+            decrypted = decrypt(response, rules.current().since(sentWith));
         } catch (UnusableValueException e) {
             retry(e, () -> decryptAndSucceed(response));
             return;
@@ -139,12 +139,6 @@ abstract class EncryptedCall<Q, T> implements ResponseCallback<T> {
             return;
         }
         callback.succeed(decrypted);
-    }
-
-    /** Returns the rules to decrypt with: the current ones, or those at send time if encryption is now off. */
-    private EncryptionRules rulesOfResponse() {
-        EncryptionRules now = rules.current();
-        return now.isOff() ? sentWith : now;
     }
 
     /** Runs the task after a delay if keys are still being unwrapped, up to the retry limit. Otherwise fails. */

@@ -1,6 +1,8 @@
 package io.garboard.encryption.member;
 
+import io.garboard.core.encryption.rules.KeyPrefixes;
 import io.garboard.core.error.EtcdError;
+import io.garboard.core.service.KvService;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.WatchService;
 import io.garboard.core.service.WatchStream;
@@ -12,6 +14,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -23,8 +26,17 @@ final class EncryptedWatch implements WatchService {
 
     private final WatchService inner;
     private final EncryptionRules.Source rules;
+    private final KvService decrypting;
+    private final Supplier<KeyPrefixes> everEncrypted;
 
-    EncryptedWatch(WatchService inner, EncryptionRules.Source rules) {
+    /** For the last two arguments, see {@link EventRows}. */
+    EncryptedWatch(
+            WatchService inner,
+            EncryptionRules.Source rules,
+            KvService decrypting,
+            Supplier<KeyPrefixes> everEncrypted) {
+        this.decrypting = decrypting;
+        this.everEncrypted = everEncrypted;
         this.inner = inner;
         this.rules = rules;
     }
@@ -52,13 +64,14 @@ final class EncryptedWatch implements WatchService {
         private static final int REQUEST_OVERHEAD_BYTES = 128;
 
         private final Runnable onReady;
+        private final EventRows rows;
         private final List<WatchCreateRequest> created = new CopyOnWriteArrayList<>();
         private final Set<Long> canceled = new HashSet<>();
         private @Nullable ResponseDecryption pending;
         private boolean outOfHeap;
         private int waits;
         private volatile boolean awaitsTimer;
-        private @Nullable EncryptionRules checkedWith;
+        private @Nullable KeyPrefixes checkedWith;
         private int checkedCount;
         private boolean touched;
         private volatile boolean tooManyCreated;
@@ -67,6 +80,7 @@ final class EncryptedWatch implements WatchService {
         Stream(RequestContext context, Runnable onReady) {
             super(inner.open(context, onReady));
             this.onReady = onReady;
+            this.rows = new EventRows(decrypting, everEncrypted, onReady);
         }
 
         @Override
@@ -96,6 +110,7 @@ final class EncryptedWatch implements WatchService {
                     return next;
                 }
                 pending = new ResponseDecryption(next);
+                rows.nextEvent();
                 waits = 0;
             }
             return awaitsTimer ? null : finish(pending);
@@ -121,14 +136,13 @@ final class EncryptedWatch implements WatchService {
         }
 
         private boolean touchesSecrets() {
-            EncryptionRules now = rules.current();
+            KeyPrefixes now = everEncrypted.get();
             touched |= tooManyCreated;
             if (now != checkedWith || checkedCount != created.size()) {
                 checkedCount = created.size();
                 checkedWith = now;
                 touched = touched
-                        || created.stream()
-                                .anyMatch(request -> now.mayBeEncrypted(request.getKey(), request.getRangeEnd()));
+                        || created.stream().anyMatch(request -> now.intersect(request.getKey(), request.getRangeEnd()));
             }
             return touched;
         }
@@ -137,7 +151,9 @@ final class EncryptedWatch implements WatchService {
             EncryptionRules now = rules.current();
             pending = null;
             try {
-                return decryption.resume(now);
+                WatchResponse response = decryption.resume(now, rows);
+                pending = response == null ? decryption : null;
+                return response;
             } catch (UnusableValueException e) {
                 if (e.error() == EtcdError.ANSWER_TOO_LARGE) {
                     LOG.warn("ended a watch stream: {}. Raise the memory limit", e.getMessage());
@@ -165,6 +181,7 @@ final class EncryptedWatch implements WatchService {
                     .setHeader(response.getHeader())
                     .setWatchId(response.getWatchId())
                     .setCanceled(true)
+                    .setCompactRevision(failure.error() == EtcdError.COMPACTED ? rows.compactRevision() : 0)
                     .setCancelReason(String.valueOf(failure.getMessage()))
                     .build();
         }

@@ -49,6 +49,7 @@ final class EncryptionController {
     private final PeerEncryptionPoll peers;
     private final ReencryptionScan scan;
     private final EpochAudit audit;
+    private final EpochActivation activation;
     private final EncryptionClock clock;
     private String lastFailure = "";
     private List<String> lastDissenters = List.of();
@@ -76,6 +77,7 @@ final class EncryptionController {
         this.unwrapper = unwrapper;
         this.peers = peers;
         this.scan = new ReencryptionScan(core, cipher);
+        this.activation = new EpochActivation(core, unwrapper.editor(), peers, clock);
         this.audit = new EpochAudit(core, cipher);
         this.nextKekRotationNanos = clock.nanoTime() + settings.rotateKekEvery().toNanos();
     }
@@ -159,8 +161,9 @@ final class EncryptionController {
         return dissenters.isEmpty() || (core.encryptsAtOnce() && state.getVersion() == 0);
     }
 
-    private long activate(EncryptionState state, Keyring keyring) throws KeyringChangeException, InterruptedException {
-        if (!peers.mayActivate(keyring, peers.ask())) {
+    private long activate(EncryptionState state, Keyring keyring)
+            throws KeyServiceException, KeyringChangeException, InterruptedException {
+        if (!activation.isDue(keyring)) {
             return POLL_MILLIS;
         }
         keyrings.activateNewest(state, keyring);

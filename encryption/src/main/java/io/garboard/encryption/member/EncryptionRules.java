@@ -39,6 +39,9 @@ final class EncryptionRules {
     private final ValueCipher cipher;
     private final EncryptionMetrics metrics;
 
+    /** Whether a ciphertext of another keyring is an error, even where plaintext is admitted. */
+    private final boolean refusesOtherKeyrings;
+
     interface Source {
 
         /** Returns the rules for the state that this member has applied. Costs one volatile read. */
@@ -85,6 +88,18 @@ final class EncryptionRules {
             Supplier<@Nullable Keyring> replicated,
             ValueCipher cipher,
             EncryptionMetrics metrics) {
+        this(state, awaited, keys, replicated, cipher, metrics, false);
+    }
+
+    private EncryptionRules(
+            EncryptionState state,
+            KeyPrefixes awaited,
+            UnwrappedKeyring.Source keys,
+            Supplier<@Nullable Keyring> replicated,
+            ValueCipher cipher,
+            EncryptionMetrics metrics,
+            boolean refusesOtherKeyrings) {
+        this.refusesOtherKeyrings = refusesOtherKeyrings;
         this.state = state;
         this.secret = KeyPrefixes.of(state.getSecretPrefixesList());
         this.former = KeyPrefixes.of(state.getFormerPrefixesList());
@@ -107,6 +122,20 @@ final class EncryptionRules {
                         && state.getFormerPrefixesList().equals(other.state.getFormerPrefixesList())
                         && state.getRequiredValueStartsList().equals(other.state.getRequiredValueStartsList())
                         && state.getPlainUntilRevision() == other.state.getPlainUntilRevision());
+    }
+
+    /** Returns the rules for rows that were read at some time after {@code earlier}, and may be rewritten by now. */
+    EncryptionRules since(EncryptionRules earlier) {
+        if (readsAs(earlier)) {
+            return this;
+        }
+        EncryptionState both = state.toBuilder()
+                .addAllFormerPrefixes(earlier.state.getSecretPrefixesList())
+                .addAllFormerPrefixes(earlier.state.getFormerPrefixesList())
+                .setPlainUntilRevision(Math.max(state.getPlainUntilRevision(), earlier.state.getPlainUntilRevision()))
+                .build();
+        // The keyring may have been dropped and created anew meanwhile.
+        return new EncryptionRules(both, awaited, keys, replicated, cipher, metrics, true);
     }
 
     /** Whether no prefix is encrypted, being decrypted, or waiting for the first keyring. */
@@ -222,7 +251,9 @@ final class EncryptionRules {
                     "garboard: the value of " + describe(row) + " cannot be decrypted: " + keys.reason());
         }
         if (!ValueCipher.belongsTo(keyring.keyring().id(), row.bytes, row.valueStart, row.valueLength)) {
-            if (!isSecret(row) || mayBePlain(row)) {
+            boolean isForeign =
+                    refusesOtherKeyrings && ValueCipher.isEncrypted(row.bytes, row.valueStart, row.valueLength);
+            if (!isForeign && (!isSecret(row) || mayBePlain(row))) {
                 return null;
             }
             throw refusal(row, keyring);

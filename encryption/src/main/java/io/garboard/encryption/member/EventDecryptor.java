@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.UnsafeByteOperations;
-import io.garboard.core.row.KeyValueRow;
 import io.garboard.encryption.member.EncryptionRules.UnusableValueException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -19,10 +18,10 @@ final class EventDecryptor {
 
     private EventDecryptor() {}
 
-    /** Returns the decrypted event, or the same instance if it has no encrypted value. */
+    /** Returns the decrypted event, the same instance if it has no encrypted value, or null while a row is read. */
     @SuppressWarnings("ReferenceEquality") // identity shows that nothing was decrypted
-    static ByteString decrypt(ByteString event, EncryptionRules rules) throws UnusableValueException {
-        KeyValueRow view = new KeyValueRow();
+    static @Nullable ByteString decrypt(ByteString event, EncryptionRules rules, EventRows rows)
+            throws UnusableValueException {
         int type = 0;
         ByteString row = null;
         ByteString previous = null;
@@ -40,9 +39,21 @@ final class EventDecryptor {
         } catch (IOException e) {
             throw new UncheckedIOException("an event is malformed", e);
         }
+        if (row == null) {
+            return event;
+        }
         // Skip the row of a DELETE event: its empty value would be rejected as unencrypted.
-        ByteString plainRow = row == null || type != 0 ? row : EncryptedKv.decrypt(row, view, rules);
-        ByteString plainPrevious = previous == null ? null : EncryptedKv.decrypt(previous, view, rules);
+        ByteString plainRow = type != 0 ? row : rows.decrypt(row, rules);
+        if (plainRow == null) {
+            plainRow = rows.readAgain(row, 0);
+        }
+        ByteString plainPrevious = previous == null ? null : rows.decrypt(previous, rules);
+        if (previous != null && plainPrevious == null) {
+            plainPrevious = rows.readAgain(row, 1);
+        }
+        if (plainRow == null || (previous != null && plainPrevious == null)) {
+            return null;
+        }
         return plainRow == row && plainPrevious == previous ? event : encode(type, plainRow, plainPrevious);
     }
 

@@ -99,7 +99,7 @@ final class KeyServiceChange {
 
     /**
      * Throws if a key service change is pending and wrapping with the new service could lock a member out. The check is
-     * skipped if the previous key is lost, since no member can unwrap the old keyring then.
+     * skipped if the previous key is lost, so that a member that is down does not block the rescue.
      */
     void checkMayWrap(Keyring keyring) throws KeyringChangeException, InterruptedException {
         List<String> obstacles = isPending(keyring) && !editor.isKeyLost(keyring) ? obstacles() : List.of();

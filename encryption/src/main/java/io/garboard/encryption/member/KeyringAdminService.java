@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.garboard.core.command.EncryptionChange;
 import io.garboard.core.command.EncryptionState;
 import io.garboard.core.error.EtcdError;
+import io.garboard.core.peer.wire.PeerEncryptionResponse;
 import io.garboard.core.service.EncryptionService;
 import io.garboard.core.service.ResponseCallback;
 import io.garboard.core.service.Responses;
@@ -16,6 +17,7 @@ import io.garboard.encryption.keyring.KeyringUnwrapper;
 import io.garboard.encryption.keyring.UnwrappedKeyring;
 import io.garboard.spi.encryption.KeyServiceException;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
@@ -34,6 +36,7 @@ public final class KeyringAdminService {
     private static final Logger LOG = LoggerFactory.getLogger(KeyringAdminService.class);
     private static final int ATTEMPTS_MAX = 20;
     private static final long TIMEOUT_SECONDS = 30;
+    private static final long POLL_MILLIS = 100;
 
     private final EncryptionService core;
     private final EncryptionSettings settings;
@@ -103,8 +106,7 @@ public final class KeyringAdminService {
 
     /** Rewraps the keyring with the key service's current key. Returns a message for the operator. */
     public String rotateKek() throws KeyringChangeException {
-        Keyring changed = retryOnConflict(this::rewrap);
-        return "the keyring is wrapped with key " + changed.active().keyId();
+        return retryOnConflict(this::rewrap);
     }
 
     /** Adds a data key, which replaces the active one once members have it. Returns a message for the operator. */
@@ -114,11 +116,11 @@ public final class KeyringAdminService {
                 + " is added; it becomes active once members have unwrapped it, and stored values are rewritten then";
     }
 
-    private interface KeyringChange {
-        Keyring make() throws KeyServiceException, KeyringChangeException, InterruptedException;
+    private interface KeyringChange<T> {
+        T make() throws KeyServiceException, KeyringChangeException, InterruptedException;
     }
 
-    private static Keyring retryOnConflict(KeyringChange change) throws KeyringChangeException {
+    private static <T> T retryOnConflict(KeyringChange<T> change) throws KeyringChangeException {
         for (int i = 0; i < ATTEMPTS_MAX; i++) {
             try {
                 return change.make();
@@ -152,20 +154,59 @@ public final class KeyringAdminService {
                 .setAdmitPlain(true));
     }
 
-    /** Rewraps all unretired data keys with the key service's current key, and returns the new keyring. */
-    Keyring rewrap() throws KeyServiceException, KeyringChangeException, InterruptedException {
+    /**
+     * Rewraps all unretired data keys with the key service's current key, if the running members can unwrap the result.
+     * Returns a message for the operator.
+     */
+    String rewrap() throws KeyServiceException, KeyringChangeException, InterruptedException {
         EncryptionState state = core.state();
         Keyring keyring = requireKeyring(state);
         serviceChange.checkMayWrap(keyring);
-        UnwrappedKeyring unwrapped = unwrapper.keyring();
-        Keyring next = unwrapped != null
-                        && unwrapped.isComplete()
-                        && unwrapped.keyring().equals(keyring)
-                ? editor.rewrapFromMemory(unwrapped)
-                : editor.rewrap(keyring);
+        Keyring next = isWaitingEpochLost(keyring)
+                ? editor.addEpoch(rewrapped(keyring.retired(keyring.newest().number(), clock.instant())))
+                : rewrapped(keyring);
+        editor.verify(next);
+        KeyringProposal proposal = new KeyringProposal(
+                core, next, PeerEncryptionResponse::getConfigured, settings.awaitUnreachable(), clock);
+        while (!proposal.isProven()) {
+            clock.sleep(POLL_MILLIS);
+        }
+        List<String> unchecked = proposal.unchecked();
         replace(state, next, false);
-        LOG.info("the keyring is wrapped with key {}", next.active().keyId());
-        return next;
+        // The key ID comes last, because the CLI of every release takes the rest of the message for it.
+        String done = "the keyring is wrapped with key " + next.active().keyId();
+        if (unchecked.isEmpty()) {
+            LOG.info("{}", done);
+            return done;
+        }
+        String warning = "not checked: " + String.join(", ", unchecked) + ". Make sure that they have the new key";
+        LOG.warn("{}; {}", done, warning);
+        return warning + "; " + done;
+    }
+
+    /** Whether an epoch waits to become active, and cannot be unwrapped. No value needs it, so it can be replaced. */
+    private boolean isWaitingEpochLost(Keyring keyring) {
+        Keyring.Epoch newest = keyring.newest();
+        UnwrappedKeyring unwrapped = unwrapper.keyring();
+        if (newest.number() == keyring.activeEpoch() || (unwrapped != null && unwrapped.isUnwrapped(newest.number()))) {
+            return false;
+        }
+        try {
+            editor.unwrap(keyring, newest).wipe();
+            return false;
+        } catch (KeyServiceException e) {
+            return true;
+        }
+    }
+
+    /** Prefers the data keys in memory, which are the only copy if the old KEK is lost. */
+    private Keyring rewrapped(Keyring keyring) throws KeyServiceException {
+        UnwrappedKeyring unwrapped = unwrapper.keyring();
+        return unwrapped != null
+                        && unwrapped.keyring().id().equals(keyring.id())
+                        && keyring.inUse().stream().allMatch(epoch -> unwrapped.isUnwrapped(epoch.number()))
+                ? editor.rewrapFromMemory(keyring, unwrapped)
+                : editor.rewrap(keyring);
     }
 
     /** Rewraps the keyring with the new key service once every member can use it. Returns whether it did. */

@@ -81,7 +81,15 @@ final class KeyringStatusReport {
             lines.add("configured differently than this member: " + String.join(", ", dissenters));
         }
         boolean isChanging = keyring != null && serviceChange.isPending(keyring);
-        lines.add(line(unwrapper.serviceStatus(), isChanging));
+        ServiceStatus service = unwrapper.serviceStatus();
+        String restartProblem = restartProblem(state, unwrapper);
+        lines.add(line(service, unwrapper.unwrapFailure(), isChanging));
+        if (!restartProblem.isEmpty()) {
+            lines.add("WARNING: Do not restart this process: it has the data keys only in memory. Give the key service"
+                    + " that key again. If it is lost, give all members or proxies a new KEK, and run rotate-kek here");
+        } else if (!service.failure().isEmpty() && keyring != null && unwrapper.keyring() != null) {
+            lines.add("WARNING: Do not restart this process until the key service is repaired");
+        }
         if (keyring != null && unwrapper.editor().hasPreviousServices()) {
             List<String> reasons = serviceChange.whyNeeded(keyring);
             lines.add("previous key services: "
@@ -94,6 +102,13 @@ final class KeyringStatusReport {
         // The CLI escapes other control characters, but cannot tell a newline in a name from the end of a line.
         lines.replaceAll(line -> line.replace("\n", "\\n"));
         return String.join("\n", lines) + "\n";
+    }
+
+    static String restartProblem(EncryptionState state, KeyringUnwrapper unwrapper) {
+        String failure = unwrapper.unwrapFailure();
+        return failure.isEmpty() || state.getKeyring().isEmpty() || unwrapper.keyring() == null
+                ? ""
+                : "a restart could not unwrap the keyring: " + failure;
     }
 
     private static List<String> obstaclesToPurge(EncryptionState state, List<MemberResponse> members) {
@@ -140,12 +155,12 @@ final class KeyringStatusReport {
                         + unreadable;
     }
 
-    private static String line(ServiceStatus state, boolean isChanging) {
-        String health = state.failure().isEmpty() ? "ok" : state.failure();
+    private static String line(ServiceStatus state, String unwrapFailure, boolean isChanging) {
+        String health = !state.failure().isEmpty() ? state.failure() : unwrapFailure.isEmpty() ? "ok" : unwrapFailure;
         String since = state.millisSinceSuccess().isPresent()
                 ? ", last responded " + state.millisSinceSuccess().getAsLong() / 1000 + " s ago"
                 : "";
-        String rewrap = state.rewrapNeeded() && !isChanging
+        String rewrap = state.rewrapNeeded() && !isChanging && unwrapFailure.isEmpty()
                 ? ", rotate-kek is due: its current key is " + state.currentKeyId()
                 : "";
         return "key service: " + health + since + rewrap;
@@ -180,7 +195,7 @@ final class KeyringStatusReport {
         if (state.hasReencryption()) {
             write(json.putObject("reencryption"), state.getReencryption());
         }
-        write(json.putObject("keyService"), unwrapper.serviceStatus());
+        write(json.putObject("keyService"), unwrapper.serviceStatus(), unwrapper.unwrapFailure());
         if (keyring != null && unwrapper.editor().hasPreviousServices()) {
             List<String> reasons = serviceChange.whyNeeded(keyring);
             json.putObject("previousKeyServices")
@@ -217,9 +232,10 @@ final class KeyringStatusReport {
         json.put("unreadable", reencryption.getUnreadable());
     }
 
-    private static void write(ObjectNode json, ServiceStatus service) {
-        json.put("healthy", service.failure().isEmpty());
-        json.put("error", service.failure());
+    private static void write(ObjectNode json, ServiceStatus service, String unwrapFailure) {
+        String error = service.failure().isEmpty() ? unwrapFailure : service.failure();
+        json.put("healthy", error.isEmpty());
+        json.put("error", error);
         json.put("currentKeyId", service.currentKeyId());
         json.put("rotateKekDue", service.rewrapNeeded());
         if (service.millisSinceSuccess().isPresent()) {

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.garboard.core.command.EncryptionState;
 import io.garboard.core.encryption.rules.KeyPrefixes;
 import io.garboard.core.error.EtcdError;
+import io.garboard.core.peer.wire.KeyringTrialResult;
 import io.garboard.core.row.KeyValueRow;
 import io.garboard.core.row.RowDecryptor.UnreadableRowException;
 import io.garboard.core.service.EncryptionService;
@@ -20,7 +21,9 @@ import io.garboard.encryption.keyring.KeyringUnwrapper;
 import io.garboard.encryption.keyring.UnwrappedKeyring;
 import io.garboard.encryption.member.EncryptionRules.UnusableValueException;
 import java.security.SecureRandom;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -48,6 +51,9 @@ public final class MemberEncryption implements EncryptionRules.Source, AutoClose
     private final Poller controller;
     private final ClearSecrets clearSecrets;
     private final @Nullable KeyringAdminService keyringAdmin;
+    private final @Nullable KeyringTrials trials;
+    private final Set<ByteString> seenPrefixes = new HashSet<>();
+    private volatile KeyPrefixes everEncrypted = KeyPrefixes.NONE;
     private ByteString keyring = ByteString.EMPTY;
     private volatile @Nullable EncryptionRules current;
 
@@ -76,9 +82,16 @@ public final class MemberEncryption implements EncryptionRules.Source, AutoClose
         }
         clearSecrets = new ClearSecrets(core::state, !configured.isEmpty());
         core.plainRows(this::plainRow);
+        trials = unwrapper == null ? null : new KeyringTrials(unwrapper.editor(), threads);
+        if (trials != null) {
+            core.onTrial(trials::accept);
+        }
         core.describe(() -> KeyServiceChange.withProbe(
-                PeerEncryptionPoll.ownResponse(settings, keys.keyring()),
-                unwrapper == null ? null : unwrapper.probe()));
+                        PeerEncryptionPoll.ownResponse(settings, keys.keyring()),
+                        unwrapper == null ? null : unwrapper.probe())
+                .toBuilder()
+                .addAllTrialResults(trialResults())
+                .build());
         if (settings == null || unwrapper == null) {
             controller = Poller.NONE;
             keyringAdmin = null;
@@ -89,6 +102,10 @@ public final class MemberEncryption implements EncryptionRules.Source, AutoClose
         controller = threads.poll(
                 "encryption-controller",
                 new EncryptionController(core, settings, this, keyringAdmin, unwrapper, peers, cipher, clock)::attempt);
+    }
+
+    private List<KeyringTrialResult> trialResults() {
+        return trials == null ? List.of() : trials.results();
     }
 
     /** Creates the encryption layer of a member that has no {@code --encryption-config}. */
@@ -126,6 +143,9 @@ public final class MemberEncryption implements EncryptionRules.Source, AutoClose
             keyring = state.getKeyring();
             accept(state);
         }
+        seenPrefixes.addAll(state.getSecretPrefixesList());
+        seenPrefixes.addAll(state.getFormerPrefixesList());
+        everEncrypted = KeyPrefixes.of(List.copyOf(seenPrefixes));
         boolean awaiting = core.encryptsAtOnce() && state.getKeyring().isEmpty();
         current = new EncryptionRules(
                 state, awaiting ? configured : KeyPrefixes.NONE, keys, () -> keyringOf(core.state()), cipher, metrics);
@@ -196,8 +216,8 @@ public final class MemberEncryption implements EncryptionRules.Source, AutoClose
 
     /** Returns a view of the member for clients, which encrypts the values they write and decrypts those they read. */
     public Member decorate(Member member) {
-        return new MemberView(
-                member, new EncryptedKv(member.kv(), this, clearSecrets), new EncryptedWatch(member.watch(), this));
+        EncryptedKv kv = new EncryptedKv(member.kv(), this, clearSecrets);
+        return new MemberView(member, kv, new EncryptedWatch(member.watch(), this, kv, () -> everEncrypted));
     }
 
     /** Returns the service for keyring administration, or null if encryption is not configured. */
@@ -249,12 +269,24 @@ public final class MemberEncryption implements EncryptionRules.Source, AutoClose
         if (!hasOpenedKeyring()) {
             return "the active data key is not unwrapped: see garboard keyring status";
         }
-        return keys.isUnwrapping() ? "" : "the key service is unavailable; the keys in memory stay in use";
+        return keys.isUnwrapping()
+                ? restartProblem()
+                : "the key service is unavailable; the keys in memory stay in use";
+    }
+
+    /** Says why a restart would not get back the data keys that are in memory; empty if it would. */
+    public String restartProblem() {
+        return unwrapper == null
+                ? ""
+                : KeyringStatusReport.restartProblem(current().state(), unwrapper);
     }
 
     @Override
     public void close() {
         controller.close();
+        if (trials != null) {
+            trials.close();
+        }
         clearSecrets.close();
         timer.close(0);
     }

@@ -46,8 +46,12 @@ final class PeerEncryptionPoll {
 
     /** Polls all members, and waits for the result. A member that did not respond has a null response. */
     List<MemberResponse> ask() throws InterruptedException {
+        return await(members);
+    }
+
+    static List<MemberResponse> await(Consumer<Consumer<List<MemberResponse>>> poll) throws InterruptedException {
         CompletableFuture<List<MemberResponse>> responses = new CompletableFuture<>();
-        members.accept(responses::complete);
+        poll.accept(responses::complete);
         try {
             return responses.get(30, TimeUnit.SECONDS);
         } catch (ExecutionException | TimeoutException e) {

@@ -34,14 +34,20 @@ final class ResponseDecryption {
     }
 
     /**
-     * Returns the decrypted response. After an exception, the next call continues at the event that failed.
+     * Returns the decrypted response, or null while a row is read again. After that or an exception, the next call
+     * continues at the same event.
      *
      * @throws UnusableValueException with {@link EtcdError#ANSWER_TOO_LARGE} if the JVM has dropped the response
      */
-    WatchResponse resume(EncryptionRules rules) throws UnusableValueException {
+    @Nullable
+    WatchResponse resume(EncryptionRules rules, EventRows rows) throws UnusableValueException {
         for (; nextIndex < count; nextIndex++) {
             // No variable may hold the list while an event is decrypted.
-            ByteString plain = EventDecryptor.decrypt(events().get(nextIndex), rules);
+            ByteString plain = EventDecryptor.decrypt(events().get(nextIndex), rules, rows);
+            if (plain == null) {
+                return null;
+            }
+            rows.nextEvent();
             events().set(nextIndex, plain);
         }
         return withoutEvents.toBuilder().addAllEvents(events()).build();

@@ -92,8 +92,9 @@ final class KeyringEditorTest {
         Keyring keyring = Keyrings.create(service, 2);
         UnwrappedKeyring open = Keyrings.open(service, keyring);
         Keyring more = editor.addEpoch(keyring);
+        int before = service.unwrapped();
         UnwrappedKeyring newer = UnwrappedKeyring.unwrap(more, open, editor::unwrap);
-        assertThat(service.unwrapped()).isEqualTo(3);
+        assertThat(service.unwrapped()).isEqualTo(before + 1);
         assertThat(newer.isComplete()).isTrue();
         assertThat(newer.seed(1)).isEqualTo(open.seed(1));
     }

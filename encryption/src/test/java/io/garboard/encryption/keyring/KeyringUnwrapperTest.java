@@ -194,8 +194,8 @@ final class KeyringUnwrapperTest {
         assertThat(unwrapper.serviceStatus().rewrapNeeded()).isFalse();
         assertThat(isReady()).isTrue();
         unwrapper.step();
-        // The rewrap unwraps by itself; the unwrapper has all it needs.
-        assertThat(service.unwrapped()).isEqualTo(unwrapped + 2);
+        // The rewrap unwraps each key, and the unwrapper then tries each new wrapping.
+        assertThat(service.unwrapped()).isEqualTo(unwrapped + 4);
     }
 
     @Test
@@ -258,6 +258,41 @@ final class KeyringUnwrapperTest {
         assertThat(service.calls())
                 .as("is not asked again before the next poll")
                 .hasSize(calls);
+    }
+
+    @Test
+    void aHealthyServiceGetsOneCheckAndOneUnwrapPerDataKeyEachMinute() throws Exception {
+        unwrapper.accept(Keyrings.create(service, 2));
+        int calls = service.calls().size();
+        for (long end = now + HOUR; now < end; ) {
+            now += unwrapper.step();
+        }
+        assertThat(service.calls()).hasSize(calls + 60 * 3);
+    }
+
+    @Test
+    void aLostKekIsReportedAndTheKeysStayInMemory() throws Exception {
+        unwrapper.accept(Keyrings.create(service, 1));
+        now += unwrapper.step();
+        service.rotateTo("kek-2");
+        service.remove("kek-1");
+        now += unwrapper.step();
+        assertThat(unwrapper.unwrapFailure())
+                .as("one failure may be throttling")
+                .isEmpty();
+        int calls = service.calls().size();
+        for (long end = now + 2 * HOUR; now < end; ) {
+            now += unwrapper.step();
+        }
+        assertThat(unwrapper.unwrapFailure()).contains("epoch 1 needs key kek-1");
+        assertThat(isReady()).isTrue();
+        assertThat(service.calls().size() - calls)
+                .as("two calls in ten seconds")
+                .isBetween(2 * 720, 2 * 724);
+
+        unwrapper.accept(editor.rewrapFromMemory(unwrapped()));
+        unwrapper.step();
+        assertThat(unwrapper.unwrapFailure()).isEmpty();
     }
 
     @Test

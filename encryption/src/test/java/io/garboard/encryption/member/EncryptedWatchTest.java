@@ -14,6 +14,7 @@ import io.garboard.etcd.rpc.WatchCreateRequest;
 import io.garboard.etcd.wire.WatchResponse;
 import java.security.SecureRandom;
 import java.util.ArrayDeque;
+import java.util.List;
 import java.util.Queue;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -50,7 +51,8 @@ class EncryptedWatchTest implements EncryptionRules.Source {
                 .addEvents(event(rules.encrypt(KEY, VALUE)))
                 .addEvents(underNewKey)
                 .build());
-        stream = new EncryptedWatch((context, onReady) -> new QueuedStream(), this)
+        stream = new EncryptedWatch(
+                        (context, onReady) -> new QueuedStream(), this, null, () -> KeyPrefixes.of(List.of(KEY)))
                 .open(RequestContext.INTERNAL, () -> {});
         stream.create(WatchCreateRequest.newBuilder().setKey(KEY).build());
     }

@@ -86,6 +86,16 @@ public enum ProblemCode {
             0,
             "encryption.md#troubleshooting",
             "Repair the key service. Do not restart members meanwhile: they would lose the data keys in their memory."),
+    KEYS_ONLY_IN_MEMORY(
+            Severity.URGENT,
+            0,
+            "encryption.md#if-the-kek-is-lost",
+            "Do not restart members: they would lose the data keys. Give the key service that key again. If it is lost, give all members a new KEK, and run garboard keyring rotate-kek on a member that reports this."),
+    START_FILE_INVALID(
+            Severity.URGENT,
+            0,
+            "restarts.md#files-that-the-next-start-needs",
+            "Do not restart the member until the file is corrected. It keeps running with what it has loaded."),
     CLUSTER_FILE_INVALID(
             Severity.URGENT,
             0,
@@ -284,7 +294,7 @@ public enum ProblemCode {
         return switch (this) {
             case NOSPACE_ALARM, WRITES_REFUSED, HISTORY_FILLS_QUOTA, QUOTA_NEARLY_FULL, MEMORY_NEARLY_FULL ->
                 "garboard space";
-            case KEYRING_CLOSED, KEY_SERVICE_DOWN -> "garboard keyring status";
+            case KEYRING_CLOSED, KEY_SERVICE_DOWN, KEYS_ONLY_IN_MEMORY -> "garboard keyring status";
             default -> "";
         };
     }

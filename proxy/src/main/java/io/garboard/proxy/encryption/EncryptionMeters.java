@@ -73,7 +73,7 @@ public final class EncryptionMeters {
                 unwrapper,
                 "key_service_up",
                 "Whether the last call to the key service succeeded.",
-                u -> u.serviceStatus().failure().isEmpty() ? 1 : 0);
+                u -> u.serviceStatus().failure().isEmpty() && u.unwrapFailure().isEmpty() ? 1 : 0);
         gauge(
                 unwrapper,
                 "key_service_seconds_since_answer",

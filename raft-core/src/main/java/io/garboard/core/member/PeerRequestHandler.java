@@ -24,6 +24,7 @@ import io.garboard.core.peer.SnapshotReceiver;
 import io.garboard.core.peer.wire.EtcdPosition;
 import io.garboard.core.peer.wire.LeaseRenewResponse;
 import io.garboard.core.peer.wire.ManagedStatus;
+import io.garboard.core.peer.wire.PeerEncryptionRequest;
 import io.garboard.core.peer.wire.PeerEncryptionResponse;
 import io.garboard.core.peer.wire.PeerHashKvRequest;
 import io.garboard.core.peer.wire.PeerHashKvResponse;
@@ -226,7 +227,7 @@ final class PeerRequestHandler implements PeerHandler {
                                 to(callback, PeerResponses::members));
             case MEMBERS -> callback.respond(PeerResponses.members(cluster.members()));
             case VERSION -> callback.respond(version());
-            case ENCRYPTION -> callback.respond(encryption());
+            case ENCRYPTION -> callback.respond(encryption(request.getEncryption()));
             case STATUS ->
                 services.maintenance()
                         .status(
@@ -295,8 +296,8 @@ final class PeerRequestHandler implements PeerHandler {
                 .build();
     }
 
-    private PeerResponse encryption() {
-        PeerEncryptionResponse own = services.encryption().localStatus();
+    private PeerResponse encryption(PeerEncryptionRequest request) {
+        PeerEncryptionResponse own = services.encryption().respond(request);
         return own == null
                 ? PeerResponses.refused(EtcdError.NOT_CAPABLE)
                 : PeerResponse.newBuilder().setEncryption(own).build();

@@ -9,7 +9,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reports missing data keys, and a failing key service.
+ * Reports data keys that are missing or would be after a restart, and a failing key service.
  *
  * @param unwrapper null without {@code --encryption-config}
  */
@@ -29,6 +29,10 @@ public record KeyringCheck(
         if (!encryption.hasOpenedKeyring() || (unwrapper.latest() != null && unwrapper.keyring() == null)) {
             found.accept(ProblemCode.KEYRING_CLOSED.of(
                     "Encrypted values cannot be read or written: " + encryption.keyProblem()));
+        }
+        String restartProblem = encryption.restartProblem();
+        if (!restartProblem.isEmpty()) {
+            found.accept(ProblemCode.KEYS_ONLY_IN_MEMORY.of("The data keys are only in memory, and " + restartProblem));
         }
         String failure = unwrapper.serviceStatus().failure();
         if (!failure.isEmpty()) {

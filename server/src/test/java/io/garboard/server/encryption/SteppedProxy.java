@@ -47,6 +47,7 @@ final class SteppedProxy implements MemberThreads {
 
     void step() {
         run("garboard-proxies");
+        run("keyring-trials");
         run("encryption-controller");
     }
 

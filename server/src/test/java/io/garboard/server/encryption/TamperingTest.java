@@ -83,6 +83,9 @@ class TamperingTest {
         tamper((own, other) -> ByteString.copyFromUtf8("forged"));
 
         assertThat(read()).startsWith("VALUE_UNREADABLE").contains("not encrypted");
+        try (MemberUnderTest member = MemberUnderTest.encrypted(directory, "s")) {
+            assertThat(Requests.watch(member.member, "s1")).contains("not encrypted");
+        }
     }
 
     @Test

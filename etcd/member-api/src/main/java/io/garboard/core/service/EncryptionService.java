@@ -4,6 +4,7 @@ import io.garboard.core.cluster.ClusterMember;
 import io.garboard.core.command.EncryptionChange;
 import io.garboard.core.command.EncryptionState;
 import io.garboard.core.command.RewriteRows;
+import io.garboard.core.peer.wire.KeyringTrial;
 import io.garboard.core.peer.wire.PeerEncryptionResponse;
 import io.garboard.core.row.RowDecryptor;
 import java.io.IOException;
@@ -14,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The operations that the encryption layer needs from the store: keeping the replicated encryption state, and scanning
- * and replacing stored rows. Thread-safe. Only {@link #scan} and, in a proxy, {@link #ask} block.
+ * and replacing stored rows. Thread-safe. Only {@link #scan} blocks and, in a proxy, polls and {@link #rewrite}.
  */
 public interface EncryptionService {
 
@@ -72,6 +73,14 @@ public interface EncryptionService {
      * @param done called once with the statuses, on any thread; must not block
      */
     void ask(Consumer<List<MemberResponse>> done);
+
+    /** Like {@link #ask}, and passes the trial to the other members. Their results appear in later responses. */
+    default void askToTry(KeyringTrial trial, Consumer<List<MemberResponse>> done) {
+        ask(done);
+    }
+
+    /** Sets the receiver of other members' trials. It may get one many times, on any thread, and must not block. */
+    default void onTrial(Consumer<KeyringTrial> receiver) {}
 
     /**
      * One member's result in a poll of the encryption status.

@@ -6,13 +6,18 @@ import io.garboard.etcdproxy.encryption.ProxyRegister.Register;
 import io.garboard.etcdproxy.encryption.ProxyRegister.Registered;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tracks prefixes that are configured but not yet encrypted. Once a proxy with another configuration is seen, writes
- * under them are stored in plaintext: rejecting them would turn a rolling restart into an outage. Thread-safe.
+ * Tracks prefixes that are configured but not yet encrypted. While a proxy with another configuration is registered,
+ * writes under them are stored in plaintext: rejecting them would turn a rolling restart into an outage.
+ *
+ * <p>That ends before the last proxy serves with the new configuration. It opens its ports once encryption has begun,
+ * or after {@link #START_NANOS}, by when its predecessor's registration and the grace period have both run out.
+ * Thread-safe.
  */
 final class Rollout {
     private static final Logger LOG = LoggerFactory.getLogger(Rollout.class);
@@ -20,26 +25,37 @@ final class Rollout {
     /** How long to wait for encryption to start: one TTL for proxies to register, and one for the key service. */
     private static final long START_NANOS = TimeUnit.SECONDS.toNanos(2 * ProxyRegister.TTL_SECONDS);
 
+    /** After this time, a proxy that is still registered is running, and is not this one's killed predecessor. */
+    private static final long EXPIRY_NANOS = TimeUnit.SECONDS.toNanos(ProxyRegister.TTL_SECONDS + 2);
+
+    /** How long plaintext is still stored after the last other configuration is gone, while encryption begins. */
+    private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(7);
+
     private final SharedStateKey shared;
     private final Supplier<PeerEncryptionResponse> ownStatus;
-    private volatile boolean inProgress;
+    private final LongSupplier nanoClock;
+    private volatile long otherSeenNanos;
 
-    Rollout(SharedStateKey shared, Supplier<PeerEncryptionResponse> ownStatus) {
+    Rollout(SharedStateKey shared, Supplier<PeerEncryptionResponse> ownStatus, LongSupplier nanoClock) {
         this.shared = shared;
         this.ownStatus = ownStatus;
+        this.nanoClock = nanoClock;
+        this.otherSeenNanos = nanoClock.getAsLong() - GRACE_NANOS;
     }
 
     boolean isInProgress() {
-        return inProgress;
+        return nanoClock.getAsLong() - otherSeenNanos < GRACE_NANOS;
     }
 
     void awaitWritable(EncryptionClock clock) throws InterruptedException {
-        long began = clock.nanoTime();
+        long began = nanoClock.getAsLong();
         if (hasPendingPrefixes()) {
             LOG.info("waiting for other proxies to register before encryption starts");
         }
-        while (hasPendingPrefixes() && !inProgress && shared.error().isEmpty()) {
-            if (clock.nanoTime() - began > START_NANOS) {
+        while (hasPendingPrefixes()
+                && otherSeenNanos - began < EXPIRY_NANOS
+                && shared.error().isEmpty()) {
+            if (nanoClock.getAsLong() - began > START_NANOS) {
                 LOG.warn("encryption has not started; writes under the configured prefixes fail until it does");
                 return;
             }
@@ -55,11 +71,11 @@ final class Rollout {
     }
 
     void detect(Register all) {
-        if (!hasPendingPrefixes()) {
-            inProgress = false;
-        } else if (!inProgress && all.proxies().stream().anyMatch(this::hasOtherConfig)) {
-            LOG.warn("new prefixes are stored in clear until all proxies have the same encryption configuration");
-            inProgress = true;
+        if (hasPendingPrefixes() && all.proxies().stream().anyMatch(this::hasOtherConfig)) {
+            if (!isInProgress()) {
+                LOG.warn("new prefixes are stored in clear until all proxies have the same encryption configuration");
+            }
+            otherSeenNanos = nanoClock.getAsLong();
         }
     }
 

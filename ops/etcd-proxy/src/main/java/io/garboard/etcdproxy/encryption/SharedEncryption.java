@@ -4,6 +4,7 @@ import io.garboard.core.command.EncryptionChange;
 import io.garboard.core.command.EncryptionState;
 import io.garboard.core.command.RewriteRows;
 import io.garboard.core.encryption.rules.KeyPrefixes;
+import io.garboard.core.peer.wire.KeyringTrial;
 import io.garboard.core.peer.wire.PeerEncryptionResponse;
 import io.garboard.core.row.RowDecryptor;
 import io.garboard.core.service.EncryptionService;
@@ -16,6 +17,7 @@ import io.garboard.encryption.member.EncryptionClock;
 import io.garboard.encryption.member.MemberEncryption;
 import java.io.IOException;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -39,7 +41,13 @@ public final class SharedEncryption implements EncryptionService, AutoCloseable 
     private static final Logger LOG = LoggerFactory.getLogger(SharedEncryption.class);
     private static final long INTERVAL_MILLIS = 500;
 
+    /** How long a trial stays published after its proposer last asked for the results. */
+    private static final long TRIAL_NANOS = TimeUnit.SECONDS.toNanos(ProxyRegister.TTL_SECONDS);
+
+    private record OwnTrial(KeyringTrial trial, long askedNanos) {}
+
     private final Member upstream;
+    private final LongSupplier nanoClock;
     private final UpstreamRows rows;
     private final SharedStateKey shared;
     private final ProxyRegister register;
@@ -49,20 +57,23 @@ public final class SharedEncryption implements EncryptionService, AutoCloseable 
     private final UpstreamReencryption reencryption;
     private volatile Poller poller = Poller.NONE;
     private volatile @Nullable Supplier<PeerEncryptionResponse> status;
+    private volatile @Nullable Consumer<KeyringTrial> trials;
+    private volatile @Nullable OwnTrial ownTrial;
     private volatile boolean isLeader;
     private String lastError = "";
 
     /** Reads the encryption state from the upstream. {@code name} identifies this proxy in status reports. */
     public SharedEncryption(Member upstream, String name, LongSupplier nanoClock) throws IOException {
         this.upstream = upstream;
+        this.nanoClock = nanoClock;
         rows = new UpstreamRows(upstream.kv());
         shared = new SharedStateKey(upstream.kv());
         register = new ProxyRegister(upstream, name, this::ownStatus, nanoClock);
-        rollout = new Rollout(shared, this::ownStatus);
+        rollout = new Rollout(shared, this::ownStatus, nanoClock);
         KeyringRecovery recovery = new KeyringRecovery(upstream.kv(), rows, shared, nanoClock);
         registration = new Registration(register, shared, recovery, rollout, nanoClock);
         transitions = new StateTransitions(shared, register, rows);
-        reencryption = new UpstreamReencryption(shared, rows);
+        reencryption = new UpstreamReencryption(upstream.kv(), shared, rows);
     }
 
     /** Starts maintaining this proxy's {@link Registration}. Call after {@link #describe}, before serving clients. */
@@ -81,9 +92,10 @@ public final class SharedEncryption implements EncryptionService, AutoCloseable 
 
     private long refresh() {
         try {
-            isLeader = registration.renew(ownStatus()).isLedBySelf()
-                    && register.isSettled()
-                    && shared.error().isEmpty();
+            ProxyRegister.Register all = registration.renew(ownStatus());
+            startTrials(all);
+            isLeader =
+                    all.isLedBySelf() && register.isSettled() && shared.error().isEmpty();
             if (isLeader) {
                 reencryption.withdrawAnnouncement(ownStatus());
                 reencryption.dropFormerPrefixes();
@@ -98,6 +110,16 @@ public final class SharedEncryption implements EncryptionService, AutoCloseable 
             lastError = error;
         }
         return INTERVAL_MILLIS;
+    }
+
+    private void startTrials(ProxyRegister.Register all) {
+        Consumer<KeyringTrial> receiver = trials;
+        for (ProxyRegister.Registered proxy : all.proxies()) {
+            PeerEncryptionResponse other = proxy.presence().getEncryption();
+            if (receiver != null && !proxy.self() && other.hasTrial()) {
+                receiver.accept(other.getTrial());
+            }
+        }
     }
 
     /** Returns the view of the upstream that the encryption layer wraps, given this proxy's configured prefixes. */
@@ -171,9 +193,28 @@ public final class SharedEncryption implements EncryptionService, AutoCloseable 
 
     private PeerEncryptionResponse ownStatus() {
         Supplier<PeerEncryptionResponse> own = status;
-        return own == null
-                ? PeerEncryptionResponse.getDefaultInstance()
-                : own.get().toBuilder().setStateVersion(state().getVersion()).build();
+        if (own == null) {
+            return PeerEncryptionResponse.getDefaultInstance();
+        }
+        PeerEncryptionResponse.Builder response =
+                own.get().toBuilder().setStateVersion(state().getVersion()).setTriesKeyrings(trials != null);
+        OwnTrial asked = ownTrial;
+        if (asked != null && nanoClock.getAsLong() - asked.askedNanos < TRIAL_NANOS) {
+            response.setTrial(asked.trial);
+        }
+        return response.build();
+    }
+
+    @Override
+    public void onTrial(Consumer<KeyringTrial> receiver) {
+        trials = receiver;
+    }
+
+    /** {@inheritDoc} The trial travels with this proxy's next registration. */
+    @Override
+    public void askToTry(KeyringTrial trial, Consumer<List<MemberResponse>> done) {
+        ownTrial = new OwnTrial(trial, nanoClock.getAsLong());
+        ask(done);
     }
 
     @Override

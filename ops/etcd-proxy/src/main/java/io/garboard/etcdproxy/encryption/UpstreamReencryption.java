@@ -6,6 +6,8 @@ import io.garboard.core.command.RewrittenRow;
 import io.garboard.core.encryption.rules.StateChanges;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.peer.wire.PeerEncryptionResponse;
+import io.garboard.core.service.KvService;
+import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.ResponseCallback;
 import io.garboard.core.service.Responses;
 import io.garboard.core.service.Responses.RefusedException;
@@ -15,6 +17,7 @@ import io.garboard.etcd.rpc.PutRequest;
 import io.garboard.etcd.rpc.RequestOp;
 import io.garboard.etcd.rpc.TxnRequest;
 import io.garboard.etcd.txn.Txns;
+import io.garboard.etcd.wire.TxnResponse;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,8 +25,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Re-encrypts the upstream's values, and drops old prefixes and keys after compaction. Thread-safe. */
-record UpstreamReencryption(SharedStateKey shared, UpstreamRows rows) {
+record UpstreamReencryption(KvService upstream, SharedStateKey shared, UpstreamRows rows) {
     private static final Logger LOG = LoggerFactory.getLogger(UpstreamReencryption.class);
+    private static final long TIMEOUT_SECONDS = 30;
 
     void rewrite(RewriteRows step, ResponseCallback<EncryptionState> callback) {
         SharedState old = shared.current();
@@ -31,20 +35,77 @@ record UpstreamReencryption(SharedStateKey shared, UpstreamRows rows) {
             callback.fail(EtcdError.ENCRYPTION_CHANGED);
             return;
         }
-        List<RequestOp> puts = new ArrayList<>();
+        List<KeyValue> rewritten = new ArrayList<>();
         try {
             for (RewrittenRow row : step.getRowsList()) {
-                puts.add(putIfUnchanged(KeyValue.parseFrom(row.getRow())));
+                rewritten.add(KeyValue.parseFrom(row.getRow()));
             }
         } catch (IOException e) {
             throw new IllegalArgumentException("a rewritten row cannot be read", e);
         }
-        EncryptionState next = StateChanges.apply(old.state(), step, puts.size(), rows.scannedRevision());
-        shared.replace(
-                TxnRequest.newBuilder().addCompare(old.isCurrent()),
-                puts,
-                SharedStateChanges.keepingKeys(old.state(), next),
-                callback);
+        EncryptionState next;
+        try {
+            next = writeTogether(old, step, rewritten);
+        } catch (RefusedException e) {
+            callback.fail(e.error(), String.valueOf(e.getMessage()));
+            return;
+        } catch (IOException e) {
+            callback.fail(EtcdError.UPSTREAM_FAILED, String.valueOf(e.getMessage()));
+            return;
+        }
+        callback.succeed(next);
+    }
+
+    private EncryptionState writeTogether(SharedState old, RewriteRows step, List<KeyValue> rewritten)
+            throws IOException {
+        try {
+            List<RequestOp> puts =
+                    rewritten.stream().map(UpstreamReencryption::putIfUnchanged).toList();
+            return advance(old, step, rewritten.size(), puts);
+        } catch (RefusedException e) {
+            // Only the upstream knows its --max-request-bytes.
+            if (e.error() != EtcdError.REQUEST_TOO_LARGE) {
+                throw e;
+            }
+            return writeSingly(old, step, rewritten);
+        }
+    }
+
+    /** A value that is too large even alone counts as unreadable: that reports it, and keeps its data key. */
+    private EncryptionState writeSingly(SharedState old, RewriteRows step, List<KeyValue> rewritten)
+            throws IOException {
+        int skipped = 0;
+        for (KeyValue row : rewritten) {
+            TxnRequest txn = TxnRequest.newBuilder()
+                    .addCompare(old.isCurrent())
+                    .addSuccess(putIfUnchanged(row))
+                    .build();
+            try {
+                var unused = Responses.<TxnResponse>await(
+                        TIMEOUT_SECONDS, callback -> upstream.txn(RequestContext.INTERNAL, txn, callback));
+            } catch (RefusedException e) {
+                if (e.error() != EtcdError.REQUEST_TOO_LARGE) {
+                    throw e;
+                }
+                skipped++;
+                LOG.error(
+                        "a value is too large to be rewritten, and is left as it is: revision={}. Raise etcd's"
+                                + " --max-request-bytes, and run garboard keyring rotate-dek",
+                        row.getModRevision());
+            }
+        }
+        // If the state has changed, the puts above had no effect, and this fails.
+        RewriteRows counted =
+                step.toBuilder().setUnreadable(step.getUnreadable() + skipped).build();
+        return advance(old, counted, rewritten.size() - skipped, List.of());
+    }
+
+    private EncryptionState advance(SharedState old, RewriteRows step, int rewritten, List<RequestOp> puts)
+            throws IOException {
+        EncryptionState next = SharedStateChanges.keepingKeys(
+                old.state(), StateChanges.apply(old.state(), step, rewritten, rows.scannedRevision()));
+        TxnRequest.Builder txn = TxnRequest.newBuilder().addCompare(old.isCurrent());
+        return Responses.await(TIMEOUT_SECONDS, callback -> shared.replace(txn, puts, next, callback));
     }
 
     private static RequestOp putIfUnchanged(KeyValue row) {

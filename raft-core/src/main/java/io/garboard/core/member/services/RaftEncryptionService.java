@@ -12,6 +12,7 @@ import io.garboard.core.member.state.MemberSnapshots;
 import io.garboard.core.member.state.MemberState;
 import io.garboard.core.member.state.Proposals;
 import io.garboard.core.peer.PeerNetwork;
+import io.garboard.core.peer.wire.KeyringTrial;
 import io.garboard.core.peer.wire.PeerEncryptionRequest;
 import io.garboard.core.peer.wire.PeerEncryptionResponse;
 import io.garboard.core.peer.wire.PeerRequest;
@@ -38,10 +39,6 @@ public final class RaftEncryptionService implements EncryptionService {
 
     private static final long POLL_TIMEOUT_MILLIS = 2_000;
 
-    private static final PeerRequest STATUS_REQUEST = PeerRequest.newBuilder()
-            .setEncryption(PeerEncryptionRequest.getDefaultInstance())
-            .build();
-
     private final MemberState state;
     private final Proposals proposals;
     private final MemberSnapshots snapshots;
@@ -49,6 +46,7 @@ public final class RaftEncryptionService implements EncryptionService {
     private final PeerNetwork network;
     private final long memberId;
     private volatile @Nullable Supplier<PeerEncryptionResponse> ownStatus;
+    private volatile @Nullable Consumer<KeyringTrial> trials;
 
     RaftEncryptionService(
             MemberState state,
@@ -137,14 +135,28 @@ public final class RaftEncryptionService implements EncryptionService {
     }
 
     @Override
+    public void onTrial(Consumer<KeyringTrial> receiver) {
+        trials = receiver;
+    }
+
+    @Override
     public void ask(Consumer<List<MemberResponse>> done) {
+        ask(PeerEncryptionRequest.getDefaultInstance(), done);
+    }
+
+    @Override
+    public void askToTry(KeyringTrial trial, Consumer<List<MemberResponse>> done) {
+        ask(PeerEncryptionRequest.newBuilder().setTrial(trial).build(), done);
+    }
+
+    private void ask(PeerEncryptionRequest request, Consumer<List<MemberResponse>> done) {
         List<ClusterMember> all = state.members().members();
         List<ClusterMember> others =
                 all.stream().filter(member -> member.id() != memberId).toList();
         PeerPoll.ask(
                 network,
                 others,
-                STATUS_REQUEST,
+                PeerRequest.newBuilder().setEncryption(request).build(),
                 POLL_TIMEOUT_MILLIS,
                 responses -> done.accept(
                         all.stream().map(member -> statusOf(member, responses)).toList()));
@@ -159,14 +171,23 @@ public final class RaftEncryptionService implements EncryptionService {
                 member, false, response != null && response.hasEncryption() ? response.getEncryption() : null);
     }
 
-    /** Returns this member's encryption status, or null during startup, until {@link #describe} is called. */
-    public @Nullable PeerEncryptionResponse localStatus() {
+    /** Starts the request's trial, if any. Returns this member's status, or null until {@link #describe} is called. */
+    public @Nullable PeerEncryptionResponse respond(PeerEncryptionRequest request) {
+        Consumer<KeyringTrial> receiver = trials;
+        if (receiver != null && request.hasTrial()) {
+            receiver.accept(request.getTrial());
+        }
+        return localStatus();
+    }
+
+    private @Nullable PeerEncryptionResponse localStatus() {
         Supplier<PeerEncryptionResponse> own = ownStatus;
         if (own == null) {
             return null;
         }
         return own.get().toBuilder()
                 .setStateVersion(state().getVersion())
+                .setTriesKeyrings(trials != null)
                 .setPurgedVersion(purge.purgedVersion())
                 .setPurgeUnsupported(purge.isUnsupported())
                 .setForgottenIndex(forgottenIndex())
