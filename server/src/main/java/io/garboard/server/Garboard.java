@@ -7,6 +7,7 @@ import io.garboard.server.command.ServerHelp;
 import io.garboard.server.config.ConfigException;
 import io.garboard.server.config.ConfigLoader;
 import io.garboard.server.config.ServerConfig;
+import io.garboard.server.config.StartArguments;
 import io.garboard.server.flags.FlagException;
 import io.garboard.server.launch.ExitCode;
 import io.garboard.server.launch.HaltingFaultHandler;
@@ -87,12 +88,12 @@ public final class Garboard {
                         program.equals("etcd")
                                 ? Version.current().etcdText()
                                 : Version.current().text());
-            case SERVE -> serve(parsed);
+            case SERVE -> serve(parsed, new StartArguments(arguments, environment));
         };
     }
 
-    private int serve(ConfigLoader.Parsed parsed) throws InterruptedException {
-        MemberAssembly assembly = MemberAssembly.warmingUp(parsed.wantsCrypto());
+    private int serve(ConfigLoader.Parsed parsed, StartArguments arguments) throws InterruptedException {
+        MemberAssembly assembly = MemberAssembly.warmingUp(parsed.wantsCrypto(), arguments);
         ServerConfig config;
         try {
             config = ConfigLoader.validate(parsed);

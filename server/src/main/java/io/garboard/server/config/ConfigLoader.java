@@ -70,10 +70,7 @@ public final class ConfigLoader {
             return new Parsed(Request.PRINT_VERSION, flags, false, List.of(), List.of());
         }
         List<String> warnings = new ArrayList<>(line.warnings());
-        String file = flags.string("config-file");
-        if (file.isEmpty()) {
-            file = environment.getOrDefault(ServerFlags.get("config-file").environmentVariable(), "");
-        }
+        String file = configFile(flags, environment);
         FlagValues values;
         if (file.isEmpty()) {
             warnings.addAll(Environment.apply(environment, line.values()));
@@ -83,6 +80,14 @@ public final class ConfigLoader {
             warnings.addAll(ignoredBesideFile(flags, environment));
         }
         return new Parsed(Request.SERVE, values, !file.isEmpty(), List.copyOf(warnings), line.shown());
+    }
+
+    /** Returns the path of the configuration file, or an empty string without one. */
+    static String configFile(FlagValues flags, Map<String, String> environment) {
+        String file = flags.string("config-file");
+        return file.isEmpty()
+                ? environment.getOrDefault(ServerFlags.get("config-file").environmentVariable(), "")
+                : file;
     }
 
     /** Returns a warning that names the ignored flags and variables. Omits their values, which may be secret. */

@@ -18,6 +18,7 @@ import io.garboard.proxy.transport.EventLoops;
 import io.garboard.server.config.ConfigException;
 import io.garboard.server.config.SelfManagedFlags;
 import io.garboard.server.config.ServerConfig;
+import io.garboard.server.config.StartArguments;
 import io.garboard.server.launch.DataDirectory;
 import io.garboard.server.launch.ServerAssembly;
 import io.garboard.server.launch.StartException;
@@ -25,6 +26,7 @@ import io.garboard.spi.storage.StateMachineStorageProvider;
 import io.garboard.spi.storage.StorageException;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -45,9 +47,11 @@ public final class MemberAssembly implements ServerAssembly {
     private static final long PEER_REQUEST_TIMEOUT_MILLIS = 10_000;
 
     private final WarmUp warmUp;
+    private final StartArguments arguments;
     private @Nullable ServerHost host;
 
-    private MemberAssembly(WarmUp warmUp) {
+    private MemberAssembly(WarmUp warmUp, StartArguments arguments) {
+        this.arguments = arguments;
         this.warmUp = warmUp;
     }
 
@@ -56,8 +60,13 @@ public final class MemberAssembly implements ServerAssembly {
      *
      * @param crypto whether TLS or encryption is going to be used
      */
+    public static MemberAssembly warmingUp(boolean crypto, StartArguments arguments) {
+        return new MemberAssembly(WarmUp.start(crypto), arguments);
+    }
+
+    /** Creates an assembly whose configuration is not read again while it runs. */
     public static MemberAssembly warmingUp(boolean crypto) {
-        return new MemberAssembly(WarmUp.start(crypto));
+        return warmingUp(crypto, new StartArguments(List.of(), Map.of()));
     }
 
     /** Requests the member list from {@code peerUrl} over the peer protocol, and discards the response. */
@@ -96,7 +105,7 @@ public final class MemberAssembly implements ServerAssembly {
         }
     }
 
-    private static RunningServer start(MemberStarter starter, RemovalListener removal)
+    private RunningServer start(MemberStarter starter, RemovalListener removal)
             throws StartException, InterruptedException {
         ServerConfig config = starter.config();
         KubernetesPrefixes kubernetes = config.core().kubernetes();
@@ -104,6 +113,8 @@ public final class MemberAssembly implements ServerAssembly {
         KeyServiceCatalog keyServices = EncryptionWiring.keyServices(config.encryptionConfig(), config.pluginDir());
         EncryptionConfig encryptionConfig = EncryptionWiring.read(config.encryptionConfig(), keyServices, kubernetes);
         BackupWiring backup = BackupWiring.open(config.backupConfig(), config.pluginDir());
+
+        NextStartCheck nextStart = new NextStartCheck(arguments, config, encryptionConfig, backup.config());
 
         SelfManagedFlags flags = config.selfManaged();
         SelfManagement managed = flags == null ? null : new SelfManagement(starter, flags, backup, removal);
@@ -154,7 +165,11 @@ public final class MemberAssembly implements ServerAssembly {
                     encryption,
                     metrics,
                     () -> managed == null || managed.mayBackUp());
-            return new AssembledServer(managed, proxy, member, encryption, backup, console, starter.copies(), health);
+            nextStart.watch(started.backend().name(), member.encryption()::state);
+            health.add(nextStart);
+            nextStart.start();
+            return new AssembledServer(
+                    managed, proxy, member, encryption, backup, console, starter.copies(), health, nextStart);
         } catch (IOException | IllegalArgumentException e) {
             console.close();
             closeAfter(e, managed, proxy, backup, encryption, member);
@@ -239,6 +254,7 @@ public final class MemberAssembly implements ServerAssembly {
         private final ConsoleService console;
         private final KeptCopiesMonitor copies;
         private final HealthWiring health;
+        private final NextStartCheck nextStart;
 
         AssembledServer(
                 @Nullable SelfManagement managed,
@@ -248,7 +264,9 @@ public final class MemberAssembly implements ServerAssembly {
                 BackupWiring backup,
                 ConsoleService console,
                 KeptCopiesMonitor copies,
-                HealthWiring health) {
+                HealthWiring health,
+                NextStartCheck nextStart) {
+            this.nextStart = nextStart;
             this.copies = copies;
             this.health = health;
             this.managed = managed;
@@ -283,6 +301,7 @@ public final class MemberAssembly implements ServerAssembly {
         @Override
         public void close() {
             health.close();
+            nextStart.close();
             if (managed != null) {
                 managed.close();
             }

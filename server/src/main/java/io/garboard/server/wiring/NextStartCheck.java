@@ -1,0 +1,240 @@
+package io.garboard.server.wiring;
+
+import io.garboard.backup.BackupConfig;
+import io.garboard.core.command.EncryptionState;
+import io.garboard.core.task.MemberThreads;
+import io.garboard.core.task.Poller;
+import io.garboard.encryption.config.EncryptionConfig;
+import io.garboard.encryption.config.KeyServiceCatalog;
+import io.garboard.encryption.config.KeyServiceSettings;
+import io.garboard.encryption.member.RestoredEncryption;
+import io.garboard.health.Check;
+import io.garboard.health.Problem;
+import io.garboard.health.ProblemCode;
+import io.garboard.server.config.ConfigException;
+import io.garboard.server.config.SelfManagedFlags;
+import io.garboard.server.config.ServerConfig;
+import io.garboard.server.config.StartArguments;
+import io.garboard.server.flags.FlagException;
+import io.garboard.server.launch.StartException;
+import io.garboard.server.plugin.BackendCatalog;
+import io.garboard.spi.encryption.KeyServiceException;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.FileVisitOption;
+import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reports the files that the member's next start would refuse, by running the start's own checks on them. The TLS files
+ * in use, the cluster file and the running key service have problems of their own, and are left to those.
+ */
+final class NextStartCheck implements Check, AutoCloseable {
+    private static final long INTERVAL_MILLIS = 5_000;
+
+    private final StartArguments arguments;
+    private final ServerConfig running;
+    private final @Nullable KeyServiceSettings runningKeyService;
+    private final FileTrial plugins;
+    private final Map<String, FileTrial> trials = new LinkedHashMap<>();
+    private Poller poller = Poller.NONE;
+    private String backend;
+    private Supplier<EncryptionState> state = EncryptionState::getDefaultInstance;
+
+    // The last valid contents of the files. Confined to the poller.
+    private ServerConfig next;
+    private @Nullable KeyServiceSettings nextKeyService;
+    private @Nullable BackupConfig nextBackup;
+
+    /** Takes the files to be valid as they are now, so call it as soon as the start has read them. */
+    NextStartCheck(
+            StartArguments arguments,
+            ServerConfig running,
+            @Nullable EncryptionConfig encryption,
+            @Nullable BackupConfig backup) {
+        this.arguments = arguments;
+        this.running = running;
+        this.runningKeyService = encryption == null ? null : encryption.keyService();
+        this.backend = running.backend();
+        next = running;
+        nextKeyService = runningKeyService;
+        nextBackup = backup;
+        plugins = new FileTrial(
+                () -> List.of(
+                        pluginStamps(),
+                        next.backend(),
+                        next.core().backendOptions().backends()),
+                this::checkPlugins);
+        trials.put("settings", new FileTrial(this::settingsStamps, this::checkSettings));
+        trials.put("tls", new FileTrial(() -> FileTrial.stamps(newTlsFiles().stream()), this::checkTls));
+        trials.put("plugins", plugins);
+        trials.put("encryption", new FileTrial(this::encryptionInputs, this::checkEncryption));
+        trials.put("backup", new FileTrial(this::backupInputs, this::checkBackup));
+    }
+
+    /** @param dataBackend the backend that has the data, which the next start needs even to convert it */
+    void watch(String dataBackend, Supplier<EncryptionState> applied) {
+        backend = dataBackend;
+        state = applied;
+    }
+
+    void start() {
+        poller = MemberThreads.system().pollInBackground("next-start", () -> {
+            look();
+            return INTERVAL_MILLIS;
+        });
+    }
+
+    /** Checks the files that have changed. May block on the disk and on a key service. */
+    void look() {
+        trials.values().forEach(FileTrial::look);
+    }
+
+    @Override
+    public void run(Consumer<Problem> found) {
+        for (Map.Entry<String, FileTrial> trial : trials.entrySet()) {
+            String error = trial.getValue().error();
+            if (error.isEmpty()) {
+                continue;
+            }
+            String name = running.core().name();
+            found.accept(ProblemCode.START_FILE_INVALID
+                    .of("The next start of " + name + " would fail: " + error)
+                    .about(name + " " + trial.getKey()));
+            if (trial.getValue().equals(plugins)) {
+                // The remaining checks load the plug-ins too.
+                return;
+            }
+        }
+    }
+
+    private List<String> settingsStamps() {
+        return FileTrial.stamps(arguments.files().stream());
+    }
+
+    private void checkSettings() throws FlagException, ConfigException {
+        try {
+            next = arguments.load();
+        } catch (ConfigException e) {
+            SelfManagedFlags managed = running.selfManaged();
+            Path clusterFile = managed == null ? null : managed.file();
+            if (clusterFile == null || !String.valueOf(e.getMessage()).contains(clusterFile.toString())) {
+                throw e;
+            }
+        }
+    }
+
+    /** The files that only the changed settings name. Empty if the start would first generate one of them. */
+    private List<Path> newTlsFiles() {
+        List<TlsFile> inUse = TlsFile.of(running);
+        List<Path> files = TlsFile.of(next).stream()
+                .filter(file -> !inUse.contains(file))
+                .map(TlsFile::path)
+                .toList();
+        Path generated = next.dataDir().resolve("fixtures");
+        return files.stream().anyMatch(file -> file.startsWith(generated)) ? List.of() : files;
+    }
+
+    private void checkTls() throws IOException {
+        if (!newTlsFiles().isEmpty()) {
+            Preflight.checkTlsFiles(next);
+        }
+    }
+
+    private List<String> pluginStamps() {
+        Path folder = next.pluginDir();
+        if (folder == null) {
+            return List.of();
+        }
+        try (Stream<Path> files = Files.walk(folder, 2, FileVisitOption.FOLLOW_LINKS)) {
+            return FileTrial.stamps(files.sorted());
+        } catch (IOException | UncheckedIOException e) {
+            return List.of(folder + " unreadable");
+        }
+    }
+
+    private void checkPlugins() throws ConfigException {
+        BackendCatalog catalog = BackendCatalog.load(next.pluginDir());
+        if (!catalog.names().contains(backend)) {
+            throw new ConfigException("the data needs backend '" + backend + "', which is no longer in --plugin-dir");
+        }
+        var unusedBackend = catalog.find(next.backend());
+        var unusedOptions = ConfiguredBackends.of(next, catalog);
+    }
+
+    private List<?> encryptionInputs() {
+        return List.of(
+                pluginStamps(),
+                FileTrial.stamps(Stream.concat(Stream.ofNullable(next.encryptionConfig()), files(nextKeyService))),
+                usesRunningKeyService() ? "" : state.get().getKeyring());
+    }
+
+    private boolean usesRunningKeyService() {
+        return Objects.equals(nextKeyService, runningKeyService);
+    }
+
+    private void checkEncryption() throws StartException, IOException {
+        KeyServiceCatalog catalog = EncryptionWiring.keyServices(next.encryptionConfig(), next.pluginDir());
+        EncryptionConfig config = EncryptionWiring.read(
+                next.encryptionConfig(), catalog, next.core().kubernetes());
+        nextKeyService = config == null ? null : config.keyService();
+        if (config != null) {
+            try {
+                catalog.openAll(config.keyService()).close();
+            } catch (KeyServiceException e) {
+                throw new IOException("--encryption-config: " + e.getMessage(), e);
+            }
+        }
+        if (!usesRunningKeyService()) {
+            EncryptionState now = state.get();
+            EncryptionWiring.checkKeys(now, RestoredEncryption.neededKeys(now), next);
+        }
+    }
+
+    private List<?> backupInputs() {
+        Stream<Path> named = nextBackup == null
+                ? Stream.empty()
+                : Stream.concat(
+                        files(nextBackup.options()),
+                        files(nextBackup.keyService().orElse(null)));
+        return List.of(pluginStamps(), FileTrial.stamps(Stream.concat(Stream.ofNullable(next.backupConfig()), named)));
+    }
+
+    private void checkBackup() throws StartException {
+        try (BackupWiring backup = BackupWiring.open(next.backupConfig(), next.pluginDir())) {
+            nextBackup = backup.config();
+        }
+    }
+
+    private static Stream<Path> files(@Nullable KeyServiceSettings service) {
+        return service == null
+                ? Stream.empty()
+                : Stream.concat(
+                        files(service.options()), service.previous().stream().flatMap(NextStartCheck::files));
+    }
+
+    /** Options are untyped, so each value that could be a path is taken for one. */
+    private static Stream<Path> files(Map<String, String> options) {
+        return options.values().stream().sorted().flatMap(value -> {
+            try {
+                return Stream.of(Path.of(value));
+            } catch (InvalidPathException e) {
+                return Stream.empty();
+            }
+        });
+    }
+
+    @Override
+    public void close() {
+        poller.close();
+    }
+}
