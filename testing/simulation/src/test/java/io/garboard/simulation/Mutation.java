@@ -26,8 +26,8 @@ import javax.tools.ToolProvider;
 record Mutation(String name, String what, String test, String file, String find, String put) {
 
     private static final String ENDING = ".mutation";
-    private static final List<String> MUTATED_MODULES =
-            List.of("raft-core", "ops/lifecycle", "ops/health", "ops/console", "server");
+    private static final List<String> MUTATED_MODULES = List.of(
+            "raft-core", "ops/lifecycle", "ops/health", "ops/console", "server", "encryption", "ops/etcd-proxy");
 
     /** All of them, by name. */
     static List<Mutation> all() {
