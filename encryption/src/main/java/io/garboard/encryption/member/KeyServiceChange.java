@@ -5,6 +5,7 @@ import io.garboard.core.peer.wire.PeerEncryptionResponse;
 import io.garboard.core.service.EncryptionService.MemberResponse;
 import io.garboard.encryption.keyring.Keyring;
 import io.garboard.encryption.keyring.KeyringEditor;
+import io.garboard.encryption.keyring.KeyringUnwrapper;
 import io.garboard.encryption.member.KeyringAdminService.KeyringChangeException;
 import io.garboard.spi.encryption.KeyServiceException;
 import io.garboard.spi.encryption.WrappedKey;
@@ -20,13 +21,17 @@ import org.jspecify.annotations.Nullable;
  */
 final class KeyServiceChange {
 
+    private final KeyringUnwrapper unwrapper;
     private final KeyringEditor editor;
     private final PeerEncryptionPoll peers;
     /** A keyring known to be wrapped by the current key service, remembered to avoid further service calls. */
-    private volatile @Nullable Keyring done;
+    private volatile @Nullable Done done;
 
-    KeyServiceChange(KeyringEditor editor, PeerEncryptionPoll peers) {
-        this.editor = editor;
+    private record Done(Keyring keyring, String currentKeyId) {}
+
+    KeyServiceChange(KeyringUnwrapper unwrapper, PeerEncryptionPoll peers) {
+        this.unwrapper = unwrapper;
+        this.editor = unwrapper.editor();
         this.peers = peers;
     }
 
@@ -41,11 +46,12 @@ final class KeyServiceChange {
     }
 
     boolean isPending(Keyring keyring) {
-        if (!editor.hasPreviousServices() || keyring.equals(done)) {
+        Done now = new Done(keyring, unwrapper.serviceStatus().currentKeyId());
+        if (!editor.hasPreviousServices() || now.equals(done)) {
             return false;
         }
         boolean isDone = editor.isOnCurrentService(keyring);
-        done = isDone ? keyring : null;
+        done = isDone ? now : null;
         return !isDone;
     }
 

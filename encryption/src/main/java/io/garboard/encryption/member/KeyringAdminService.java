@@ -58,7 +58,7 @@ public final class KeyringAdminService {
         this.settings = settings;
         this.unwrapper = unwrapper;
         this.editor = unwrapper.editor();
-        this.serviceChange = new KeyServiceChange(editor, peers);
+        this.serviceChange = new KeyServiceChange(unwrapper, peers);
         this.report = new KeyringStatusReport(core, unwrapper, peers, clearSecrets, serviceChange);
     }
 
