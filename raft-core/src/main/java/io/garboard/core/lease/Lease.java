@@ -2,23 +2,14 @@ package io.garboard.core.lease;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import io.garboard.core.lease.Lessor.Renewal;
-import io.garboard.core.lease.Lessor.Renewal.Status;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.TreeSet;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * One lease. Its monitor guards the keys and the waiting renewals. The times are volatile, because both the leader's
- * renewals, on any thread, and the apply loop write them.
- */
+/** One lease. Its monitor guards the keys, and that of {@link LeaseTimes} the expiry and the slots. */
 final class Lease {
-
-    /** How many renewals of one expired lease may wait for its revocation. Further renewals are rejected. */
-    static final int WAITING_MAX = 1_024;
 
     private static final long NANOS_PER_SECOND = 1_000_000_000L;
 
@@ -31,11 +22,9 @@ final class Lease {
     volatile long remainingTtlSeconds;
 
     /** The expiry time on the leader's monotonic clock. Meaningless on other members. */
-    volatile long expiryNanos;
+    long expiryNanos;
 
     private final TreeSet<byte[]> keys = new TreeSet<>(Arrays::compareUnsigned);
-    private @Nullable List<Consumer<Renewal>> waiting;
-    private boolean revoked;
 
     Lease(long id, long ttlSeconds, long remainingTtlSeconds) {
         this.id = id;
@@ -77,32 +66,5 @@ final class Lease {
 
     synchronized List<ByteString> keyStrings() {
         return keys.stream().map(UnsafeByteOperations::unsafeWrap).toList();
-    }
-
-    /** Makes a renewal wait for this expired lease's revocation. Returns null, or the status if it cannot wait. */
-    synchronized @Nullable Status await(Consumer<Renewal> callback) {
-        if (revoked) {
-            return Status.NOT_FOUND;
-        }
-        if (waiting == null) {
-            waiting = new ArrayList<>();
-        }
-        if (waiting.size() == WAITING_MAX) {
-            return Status.OVERLOADED;
-        }
-        waiting.add(callback);
-        return null;
-    }
-
-    synchronized List<Consumer<Renewal>> takeWaiting() {
-        List<Consumer<Renewal>> taken = waiting == null ? List.of() : waiting;
-        waiting = null;
-        return taken;
-    }
-
-    /** Marks the lease as revoked, and returns the waiting renewals for the caller to complete. */
-    synchronized List<Consumer<Renewal>> end() {
-        revoked = true;
-        return takeWaiting();
     }
 }

@@ -23,8 +23,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Replicated operations (grant, revoke, checkpoint, attach, detach) run on every member, on the apply loop. Expiry
  * times and renewals exist only on the leader, which is the <i>primary</i> lessor, and are not replicated: a new leader
- * restarts every TTL in {@link #promote}. Renewals and lookups are thread-safe, and normally take no lock that leases
- * share: a renewal writes the new expiry into the lease, and the expiry heap is corrected when the old time comes.
+ * restarts every TTL in {@link #promote}. Renewals and lookups are thread-safe.
  *
  * <p>Source: etcd's {@code server/lease/lessor.go}.
  */
@@ -61,7 +60,7 @@ public final class Lessor implements LeaseRegistry {
         this.config = config;
         this.nanoClock = nanoClock;
         this.random = random;
-        this.times = new LeaseTimes(config);
+        this.times = new LeaseTimes(config, nanoClock);
     }
 
     /** Replaces all leases with those in {@code view}. Call on the loading thread, then attach the keys. */
@@ -118,7 +117,7 @@ public final class Lessor implements LeaseRegistry {
         }
         Lease lease = new Lease(id, Math.max(ttlSeconds, 1), 0);
         table.put(lease, rows);
-        times.start(lease, nanoClock.getAsLong());
+        times.start(lease);
         counters.granted.increment();
         return Result.of(lease.ttlSeconds);
     }
@@ -149,9 +148,8 @@ public final class Lessor implements LeaseRegistry {
         if (lease == null) {
             return false;
         }
-        times.forget(lease);
         counters.revoked.increment();
-        completeRenewals(lease.end(), Status.NOT_FOUND);
+        completeRenewals(times.forget(lease), Status.NOT_FOUND);
         return true;
     }
 
@@ -163,7 +161,7 @@ public final class Lessor implements LeaseRegistry {
         }
         lease.remainingTtlSeconds = remainingTtlSeconds;
         table.put(lease, rows);
-        times.scheduleCheckpoint(lease, nanoClock.getAsLong());
+        times.checkpointed(lease);
     }
 
     @Override
@@ -184,11 +182,12 @@ public final class Lessor implements LeaseRegistry {
     // ---- expiry and renewal: thread-safe ----
 
     /**
-     * Makes this lessor the primary. Restarts every lease's TTL, and adds {@code extend} (an election timeout), since
-     * clients may not have found the new leader yet. Spreads out simultaneous expiries so that revocation keeps up.
+     * Makes this lessor the primary of a Raft term. Restarts every lease's TTL, and adds {@code extend} (an election
+     * timeout), since clients may not have found the new leader yet. Spreads out simultaneous expiries so that
+     * revocation keeps up.
      */
-    public void promote(Duration extend) {
-        times.promote(table.all(), nanoClock.getAsLong(), extend.toNanos());
+    public void promote(long term, Duration extend) {
+        times.promote(term, table.all(), extend.toNanos());
     }
 
     /**
@@ -196,25 +195,24 @@ public final class Lessor implements LeaseRegistry {
      * this lessor is the primary.
      */
     public void renewAll() {
-        if (!times.restartAllIfPrimary(table.all(), nanoClock.getAsLong())) {
-            return;
-        }
-        for (Lease lease : table.all()) {
-            Renewal renewed = new Renewal(Status.RENEWED, lease.ttlSeconds, false);
-            lease.takeWaiting().forEach(callback -> callback.accept(renewed));
-        }
+        times.restartAll(table.all()).forEach((lease, waiting) -> waiting.forEach(each -> renew(lease.id, each)));
     }
 
     /** Stops expiring leases after a loss of leadership. Waiting renewals complete with NOT_PRIMARY. */
     public void demote() {
-        times.demote();
-        for (Lease lease : table.all()) {
-            completeRenewals(lease.takeWaiting(), Status.NOT_PRIMARY);
-        }
+        times.demote().values().forEach(waiting -> completeRenewals(waiting, Status.NOT_PRIMARY));
     }
 
     public boolean isPrimary() {
-        return times.isPrimary();
+        return times.term() != 0;
+    }
+
+    /**
+     * Returns whether this lessor is the primary of {@code term}. While the apply loop lags, it may still be that of an
+     * earlier one, and then lacks the renewals and revocations of the leaders in between.
+     */
+    public boolean isPrimaryIn(long term) {
+        return term != 0 && times.term() == term;
     }
 
     /**
@@ -227,33 +225,14 @@ public final class Lessor implements LeaseRegistry {
      * older etcd waited before every renewal).
      */
     public void renew(long id, Consumer<Renewal> callback) {
-        if (!times.isPrimary()) {
-            callback.accept(Renewal.of(Status.NOT_PRIMARY));
+        Renewal renewal = isPrimary() ? times.renew(table, id, callback) : Renewal.of(Status.NOT_PRIMARY);
+        if (renewal == null) {
             return;
         }
-        Lease lease = table.get(id);
-        if (lease == null) {
-            callback.accept(Renewal.of(Status.NOT_FOUND));
-            return;
+        if (renewal.status() == Status.RENEWED) {
+            counters.renewed.increment();
         }
-        long now = nanoClock.getAsLong();
-        if (lease.leftNanos(now) <= 0) {
-            awaitRevocation(lease, callback);
-            return;
-        }
-        boolean checkpointObsolete = times.renew(lease, now);
-        counters.renewed.increment();
-        callback.accept(new Renewal(Status.RENEWED, lease.ttlSeconds, checkpointObsolete));
-    }
-
-    private void awaitRevocation(Lease lease, Consumer<Renewal> callback) {
-        Status refused = lease.await(callback);
-        if (refused != null) {
-            callback.accept(Renewal.of(refused));
-        } else if (!times.isPrimary()) {
-            // Demoted since renew() checked, so demote() may have missed this callback.
-            completeRenewals(lease.takeWaiting(), Status.NOT_PRIMARY);
-        }
+        callback.accept(renewal);
     }
 
     private static void completeRenewals(List<Consumer<Renewal>> waiting, Status status) {
@@ -271,7 +250,7 @@ public final class Lessor implements LeaseRegistry {
         if (lease == null) {
             return null;
         }
-        long remaining = lease.leftNanos(nanoClock.getAsLong()) / 1_000_000_000L;
+        long remaining = isPrimary() ? times.leftNanos(lease) / 1_000_000_000L : lease.effectiveTtlSeconds();
         return new LeaseStatus(id, lease.ttlSeconds, remaining, withKeys ? lease.keyStrings() : List.of());
     }
 
@@ -279,10 +258,10 @@ public final class Lessor implements LeaseRegistry {
     public List<Long> leases() {
         record Due(long id, long leftNanos) {}
         long now = nanoClock.getAsLong();
-        boolean primary = times.isPrimary();
+        boolean primary = isPrimary();
         List<Due> due = new ArrayList<>(table.size());
         for (Lease lease : table.all()) {
-            due.add(new Due(lease.id, primary ? lease.leftNanos(now) : 0));
+            due.add(new Due(lease.id, primary ? times.expiryAfter(lease, now) : 0));
         }
         due.sort(Comparator.comparingLong(Due::leftNanos).thenComparingLong(Due::id));
         return due.stream().map(Due::id).toList();
@@ -302,14 +281,14 @@ public final class Lessor implements LeaseRegistry {
      * after {@link LessorConfig#revokeRetry} is returned again. Returns none unless this lessor is the primary.
      */
     public List<Long> expired(int limit) {
-        List<Long> expired = times.expired(nanoClock.getAsLong(), limit);
+        List<Long> expired = times.expired(limit);
         counters.expired.add(expired.size());
         return expired;
     }
 
     /** Returns up to {@code limit} due checkpoints to propose as one command; none if disabled or not the leader. */
     public List<LeaseCheckpoint> checkpointsDue(int limit) {
-        return times.checkpointsDue(nanoClock.getAsLong(), limit);
+        return times.checkpointsDue(limit);
     }
 
     public Counters counters() {

@@ -15,9 +15,7 @@ final class TimeHeap {
     static final class Slot {
         final Lease lease;
 
-        /** When the lease is due. Written under the lock of {@link LeaseTimes}; renewals read it without the lock. */
-        volatile long timeNanos;
-
+        long timeNanos;
         private int index = -1;
 
         Slot(Lease lease) {

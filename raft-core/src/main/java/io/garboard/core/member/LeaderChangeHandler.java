@@ -38,7 +38,7 @@ final class LeaderChangeHandler implements Leadership.Listener {
     /** Starts expiring and renewing leases, now that this leader has applied the revocations of earlier terms. */
     @Override
     public void caughtUp() {
-        lessor.promote(Duration.ofMillis(electionMillis));
+        lessor.promote(leaseTerm, Duration.ofMillis(electionMillis));
     }
 
     @Override

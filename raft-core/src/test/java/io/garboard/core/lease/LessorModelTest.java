@@ -246,7 +246,7 @@ class LessorModelTest {
 
         private void promote() {
             primary = true;
-            lessor.promote(Duration.ofSeconds(1));
+            lessor.promote(1, Duration.ofSeconds(1));
             for (Expected lease : model.values()) {
                 lease.expiry = now + ((lease.remaining > 0 ? lease.remaining : lease.ttl) + 1) * SECOND;
                 lease.offer = lease.expiry;

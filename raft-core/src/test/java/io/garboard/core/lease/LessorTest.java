@@ -63,7 +63,7 @@ class LessorTest {
     @Test
     void the_longest_time_to_live_does_not_overflow() {
         now.set(Long.MAX_VALUE - 5);
-        lessor.promote(Duration.ofSeconds(1));
+        lessor.promote(1, Duration.ofSeconds(1));
         lessor.grant(1, Lessor.TTL_SECONDS_MAX, rows);
         lessor.grant(2, 5, rows);
         LeaseStatus status = lessor.timeToLive(1, false);
@@ -79,7 +79,7 @@ class LessorTest {
         for (long id = 1; id <= 4_000; id++) {
             lessor.grant(id, 10, rows);
         }
-        lessor.promote(Duration.ZERO);
+        lessor.promote(1, Duration.ZERO);
         assertThat(expiredUntil(10)).isEqualTo(750);
         assertThat(expiredUntil(11)).isEqualTo(750);
         assertThat(expiredUntil(12)).isEqualTo(750);
@@ -94,7 +94,7 @@ class LessorTest {
     @Test
     void a_renewal_after_a_long_extension_counts_from_now() {
         lessor.grant(1, 5, rows);
-        lessor.promote(Duration.ofSeconds(60));
+        lessor.promote(1, Duration.ofSeconds(60));
         lessor.renew(1, renewal -> assertThat(renewal.status()).isEqualTo(Status.RENEWED));
         now.set(5 * SECOND);
         assertThat(lessor.expired(10)).containsExactly(1L);
@@ -102,17 +102,17 @@ class LessorTest {
 
     @Test
     void renewalsWaitingForOneRevocationAreBounded() {
-        lessor.promote(Duration.ZERO);
+        lessor.promote(1, Duration.ZERO);
         lessor.grant(1, 5, rows);
         now.set(5 * SECOND);
         List<Renewal> answers = new ArrayList<>();
-        for (int i = 0; i < Lease.WAITING_MAX + 3; i++) {
+        for (int i = 0; i < LeaseTimes.WAITING_MAX + 3; i++) {
             lessor.renew(1, answers::add);
         }
         assertThat(answers).hasSize(3).allMatch(answer -> answer.status() == Status.OVERLOADED);
         answers.clear();
         lessor.revoke(1, rows);
-        assertThat(answers).hasSize(Lease.WAITING_MAX).allMatch(answer -> answer.status() == Status.NOT_FOUND);
+        assertThat(answers).hasSize(LeaseTimes.WAITING_MAX).allMatch(answer -> answer.status() == Status.NOT_FOUND);
     }
 
     @Test
@@ -128,7 +128,7 @@ class LessorTest {
 
     @Test
     void counts_what_happens() {
-        lessor.promote(Duration.ZERO);
+        lessor.promote(1, Duration.ZERO);
         lessor.grant(1, 5, rows);
         lessor.renew(1, renewal -> {});
         now.set(5 * SECOND);
@@ -141,7 +141,7 @@ class LessorTest {
 
     @Test
     void a_renewal_gives_the_whole_time_to_live_again() {
-        lessor.promote(Duration.ZERO);
+        lessor.promote(1, Duration.ZERO);
         lessor.grant(1, 5, rows);
         now.set(4 * SECOND);
         lessor.renew(1, renewal -> assertThat(renewal.status()).isEqualTo(Status.RENEWED));
@@ -152,7 +152,7 @@ class LessorTest {
 
     @Test
     void renewing_all_leases_does_not_undo_a_demotion() {
-        lessor.promote(Duration.ZERO);
+        lessor.promote(1, Duration.ZERO);
         lessor.grant(1, 5, rows);
         now.addAndGet(6 * SECOND);
         lessor.renewAll();
@@ -161,5 +161,15 @@ class LessorTest {
         lessor.demote();
         lessor.renewAll();
         assertThat(lessor.isPrimary()).isFalse();
+    }
+
+    @Test
+    void a_lessor_is_the_primary_of_one_term_only() {
+        assertThat(lessor.isPrimaryIn(0)).isFalse();
+        lessor.promote(3, Duration.ZERO);
+        assertThat(lessor.isPrimaryIn(3)).isTrue();
+        assertThat(lessor.isPrimaryIn(5)).isFalse();
+        lessor.demote();
+        assertThat(lessor.isPrimaryIn(3)).isFalse();
     }
 }

@@ -110,7 +110,7 @@ public final class PeriodicTasks {
 
     private void tickLeases() {
         Leadership leadership = proposals.node().leadership();
-        if (!leadership.isLeader()) {
+        if (!leadership.isLeader() || !lessor.isPrimaryIn(leadership.term())) {
             return;
         }
         List<Long> expired = lessor.expired(Lessor.EXPIRED_PER_TICK_MAX);

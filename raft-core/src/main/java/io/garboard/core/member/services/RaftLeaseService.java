@@ -131,6 +131,10 @@ public final class RaftLeaseService implements LeaseService {
      * @param notPrimary run instead of the callback if this member is not the leader, or has not caught up as leader
      */
     public void renew(long leaseId, ResponseCallback<Long> callback, Runnable notPrimary) {
+        if (!isPrimary()) {
+            notPrimary.run();
+            return;
+        }
         lessor.renew(leaseId, renewal -> {
             if (renewal.status() == Status.NOT_FOUND) {
                 // The grant may be committed but not yet applied, so retry once after a read index.
@@ -140,6 +144,10 @@ public final class RaftLeaseService implements LeaseService {
                 finish(leaseId, renewal, callback, notPrimary);
             }
         });
+    }
+
+    private boolean isPrimary() {
+        return lessor.isPrimaryIn(proposals.node().leadership().term());
     }
 
     private void finish(long leaseId, Renewal renewal, ResponseCallback<Long> callback, Runnable notPrimary) {
