@@ -78,9 +78,24 @@ final class SqliteStorage implements StateMachineStorage {
         synchronized (commitLock) {
             checkOpen();
             if (!batch.isEmpty()) {
-                // The checkpoint comes first, because a commit that throws must have applied nothing.
+                // The truncation comes first, because a commit that throws must have applied nothing.
                 keepWalShort();
                 size = write(writer -> writer.commit(batch, size));
+                checkpointIfDue();
+            }
+        }
+    }
+
+    /** Follows a commit, so it throws only CORRUPT. After other errors the pages stay in SQLite's WAL. */
+    private void checkpointIfDue() throws StorageException {
+        try {
+            writer().checkpointIfDue();
+        } catch (StorageException e) {
+            if (SqliteFailures.isFailedFsync(e)) {
+                throw failedFsync(database.file(), e);
+            }
+            if (e.kind() == StorageException.Kind.CORRUPT) {
+                throw e;
             }
         }
     }
@@ -98,7 +113,11 @@ final class SqliteStorage implements StateMachineStorage {
             return after;
         } catch (StorageException e) {
             if (SqliteFailures.isFailedFsync(e)) {
-                database.noteFailedFsync();
+                throw failedFsync(database.file(), e);
+            }
+            if (writer != null) {
+                // Closing the last connection checkpoints, and SQLite would discard a failure of that fsync.
+                fsyncWal();
             }
             throw e;
         } finally {
@@ -166,12 +185,16 @@ final class SqliteStorage implements StateMachineStorage {
             database.repairFailedFsync();
             database.fsyncWal();
         } catch (IOException e) {
-            database.noteFailedFsync();
-            throw new StorageException(
-                    StorageException.Kind.CORRUPT,
-                    "cannot fsync " + database.wal() + ": " + e + ": the latest commits may be lost; check the disk",
-                    e);
+            throw failedFsync(database.wal(), e);
         }
+    }
+
+    private StorageException failedFsync(Path file, Exception cause) {
+        database.noteFailedFsync();
+        return new StorageException(
+                StorageException.Kind.CORRUPT,
+                "cannot fsync " + file + ": " + cause + ": the latest commits may be lost; check the disk",
+                cause);
     }
 
     @Override
@@ -255,8 +278,7 @@ final class SqliteStorage implements StateMachineStorage {
         }
         throw new StorageException(
                 StorageException.Kind.TRANSIENT,
-                "cannot rewrite " + database.file()
-                        + ": a long read, such as a snapshot, holds the old pages; try again later");
+                "cannot rewrite " + database.file() + ": a long read, such as a snapshot, holds the old pages");
     }
 
     private interface Attempt {
@@ -282,6 +304,7 @@ final class SqliteStorage implements StateMachineStorage {
                 return 0;
             }
             size = write(writer -> writer.vacuum(Math.min(pagesMax, VACUUM_PAGES_MAX)));
+            checkpointIfDue();
             keepWalShort();
             return Math.max(0, before.allocatedBytes() - size.allocatedBytes());
         }

@@ -26,8 +26,8 @@ final class Writer implements WriteBatch.Visitor {
     private static final int RESERVE_DIVISOR = 16;
 
     /**
-     * SQLite checkpoints when its WAL has this many pages (2 MiB). A checkpoint fsyncs both files, and fsyncs of Raft's
-     * WAL wait behind it, so it is kept small.
+     * A checkpoint is due when this many pages (2 MiB) of SQLite's WAL wait for one. It fsyncs both files, and fsyncs of
+     * Raft's WAL wait behind it, so it is kept small.
      */
     private static final int CHECKPOINT_PAGES = 128;
 
@@ -51,7 +51,9 @@ final class Writer implements WriteBatch.Visitor {
     private final PreparedStatement freePageCount;
     private final long maxPages;
     private long limitPages;
-    private int checkpointPages;
+
+    /** How far SQLite's WAL was checkpointed when {@link #emptyWal} last ran; -1 if it was emptied. */
+    private long checkpointedBefore = -1;
 
     private Writer(Database database, Connection connection, List<TableRows> tables, long maxSizeBytes)
             throws SQLException {
@@ -61,8 +63,9 @@ final class Writer implements WriteBatch.Visitor {
         this.maxPages = maxSizeBytes / Database.PAGE_BYTES;
         query("PRAGMA journal_size_limit = " + (long) LATE_CHECKPOINT_PAGES * Database.PAGE_BYTES);
         query("PRAGMA busy_timeout = " + CHECKPOINT_WAIT_MILLIS);
+        // SQLite discards the result of an automatic checkpoint, even a failed fsync.
+        query("PRAGMA wal_autocheckpoint = 0");
         setLimit(maxPages);
-        chooseCheckpoints();
         connection.setAutoCommit(false);
         createTables();
         for (TableRows table : tables) {
@@ -109,7 +112,6 @@ final class Writer implements WriteBatch.Visitor {
     StorageSize commit(WriteBatch batch, StorageSize before) throws StorageException {
         try {
             setLimit(limitFor(batch, before));
-            chooseCheckpoints();
             batch.forEach(this);
             for (int i = 0; i < tables.size(); i++) {
                 revisions.get(i).flush();
@@ -166,13 +168,30 @@ final class Writer implements WriteBatch.Visitor {
         }
     }
 
-    private void chooseCheckpoints() throws SQLException {
-        boolean hasRoom =
-                database.file().toFile().getUsableSpace() > (long) LATE_CHECKPOINT_PAGES * Database.PAGE_BYTES;
-        int pages = hasRoom ? CHECKPOINT_PAGES : LATE_CHECKPOINT_PAGES;
-        if (checkpointPages != pages) {
-            query("PRAGMA wal_autocheckpoint = " + pages);
-            checkpointPages = pages;
+    /** Checkpoints SQLite's WAL if enough pages wait for that, as far as open views allow. Never waits for a view. */
+    void checkpointIfDue() throws StorageException {
+        try {
+            WalState wal = checkpoint("NOOP");
+            long waitingPages = wal.pages - wal.checkpointedPages;
+            if (waitingPages >= LATE_CHECKPOINT_PAGES || (waitingPages >= CHECKPOINT_PAGES && hasRoom())) {
+                checkpoint("PASSIVE");
+            }
+        } catch (SQLException e) {
+            throw SqliteFailures.of(e, "checkpoint", database.file());
+        }
+    }
+
+    private boolean hasRoom() {
+        return database.file().toFile().getUsableSpace() > (long) LATE_CHECKPOINT_PAGES * Database.PAGE_BYTES;
+    }
+
+    private record WalState(boolean busy, long pages, long checkpointedPages) {}
+
+    private WalState checkpoint(String mode) throws SQLException {
+        try (Statement statement = connection.createStatement();
+                ResultSet row = statement.executeQuery("PRAGMA wal_checkpoint(" + mode + ")")) {
+            row.next();
+            return new WalState(row.getBoolean(1), row.getLong(2), row.getLong(3));
         }
     }
 
@@ -243,15 +262,22 @@ final class Writer implements WriteBatch.Visitor {
     }
 
     /**
-     * Checkpoints and truncates SQLite's WAL, waiting up to {@value #CHECKPOINT_WAIT_MILLIS} ms for open views.
+     * Checkpoints and truncates SQLite's WAL, waiting up to {@value #CHECKPOINT_WAIT_MILLIS} ms for open views. It does
+     * not wait again for a view that has outlasted the previous call.
      *
      * @return whether the WAL is now empty
      */
     boolean emptyWal() throws StorageException {
         try {
-            return query("PRAGMA wal_checkpoint(TRUNCATE)") == 0;
+            WalState wal = checkpoint("PASSIVE");
+            if (wal.checkpointedPages == checkpointedBefore && wal.checkpointedPages < wal.pages) {
+                return false;
+            }
+            boolean emptied = !checkpoint("TRUNCATE").busy;
+            checkpointedBefore = emptied ? -1 : wal.checkpointedPages;
+            return emptied;
         } catch (SQLException e) {
-            throw failed(e);
+            throw SqliteFailures.of(e, "checkpoint", database.file());
         }
     }
 

@@ -108,6 +108,17 @@ class WriteAheadFileTest {
     }
 
     @Test
+    void commitsAreCheckpointedSoThatTheFileIsReused() throws Exception {
+        try (StateMachineStorage storage = open()) {
+            for (int i = 0; i < 40; i++) {
+                putMegabyte(storage, i);
+            }
+            assertThat(Files.size(directory.resolve("data.db-wal"))).isLessThan(20L << 20);
+            assertThat(Files.size(directory.resolve("data.db"))).isGreaterThan(20L << 20);
+        }
+    }
+
+    @Test
     void aSyncRepairsAFailedFsync() throws Exception {
         try (StateMachineStorage storage = open()) {
             putMegabyte(storage, 0);
