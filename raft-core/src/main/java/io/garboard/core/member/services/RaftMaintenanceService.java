@@ -167,7 +167,7 @@ public final class RaftMaintenanceService implements MaintenanceService {
     public void defragment(
             RequestContext context, DefragmentRequest request, ResponseCallback<DefragmentResponse> callback) {
         if (permits(authorization.refusesAdministration(context), callback)) {
-            defragmenter.defragment(callback.map(erased -> DefragmentResponse.getDefaultInstance()));
+            defragmenter.defragment(context, callback.map(erased -> DefragmentResponse.getDefaultInstance()));
         }
     }
 

@@ -1,6 +1,7 @@
 package io.garboard.core.member.space;
 
 import io.garboard.core.error.EtcdError;
+import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.ResponseCallback;
 import io.garboard.core.storage.BufferedStorage;
 import io.garboard.core.storage.UncheckedBackendFailure;
@@ -10,6 +11,7 @@ import io.garboard.core.task.Worker;
 import io.garboard.spi.storage.StorageException;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -22,6 +24,7 @@ public final class Defragmenter implements AutoCloseable {
     private static final int WAITING_MAX = 16;
     private static final long CLOSE_MILLIS = 60_000;
     private static final long STEP_BYTES = 8L << 20;
+    private static final long RETRY_NANOS = 200_000_000;
 
     private final BufferedStorage storage;
     private final Worker worker;
@@ -45,10 +48,10 @@ public final class Defragmenter implements AutoCloseable {
     }
 
     /** Rewrites the backend for a client request. On a full disk, falls back to reclaiming space in place. */
-    public void defragment(ResponseCallback<Boolean> callback) {
+    public void defragment(RequestContext context, ResponseCallback<Boolean> callback) {
         submit(callback, true, () -> {
             try {
-                return rewriteOrReclaim();
+                return rewriteWhileAwaited(context);
             } catch (StorageException e) {
                 if (e.kind() != StorageException.Kind.FULL || storage.reclaimSpace(STEP_BYTES, () -> stopping) == 0) {
                     throw e;
@@ -58,6 +61,23 @@ public final class Defragmenter implements AutoCloseable {
                 return false;
             }
         });
+    }
+
+    /** Retries for as long as the caller waits. SQLite cannot finish a rewrite beside a long read, such as a backup. */
+    private boolean rewriteWhileAwaited(RequestContext context) throws StorageException {
+        for (boolean logged = false; ; logged = true) {
+            try {
+                return rewriteOrReclaim();
+            } catch (StorageException e) {
+                if (e.kind() != StorageException.Kind.TRANSIENT || stopping || context.isEnded()) {
+                    throw e;
+                }
+                if (!logged) {
+                    LOG.info("defragmentation is waiting: {}", e.getMessage());
+                }
+                LockSupport.parkNanos(RETRY_NANOS);
+            }
+        }
     }
 
     private boolean rewriteOrReclaim() throws StorageException {

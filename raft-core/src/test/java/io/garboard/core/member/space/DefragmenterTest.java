@@ -1,0 +1,64 @@
+package io.garboard.core.member.space;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.garboard.core.error.EtcdError;
+import io.garboard.core.metrics.DurationObserver;
+import io.garboard.core.service.RequestContext;
+import io.garboard.core.service.ResponseCallback;
+import io.garboard.core.storage.BackendCommitLoop;
+import io.garboard.core.storage.BufferLimits;
+import io.garboard.core.storage.BufferedStorage;
+import io.garboard.core.storage.BusyRewriting;
+import io.garboard.core.storage.StorageFaultListener.Decision;
+import io.garboard.core.task.SteppedThreads;
+import io.garboard.spi.storage.StorageException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.IntPredicate;
+import org.junit.jupiter.api.Test;
+
+class DefragmenterTest {
+
+    private final RequestContext context = new RequestContext(1, RequestContext.INTERNAL.caller(), Long.MAX_VALUE);
+
+    @Test
+    void aRewriteThatMeetsALongReadIsRepeated() throws StorageException {
+        assertThat(defragment(attempt -> attempt < 3)).containsExactly(true);
+    }
+
+    @Test
+    void itIsNotRepeatedOnceItsCallerHasLeft() throws StorageException {
+        assertThat(defragment(attempt -> {
+                    assertThat(attempt).isLessThanOrEqualTo(2);
+                    if (attempt == 2) {
+                        context.end();
+                    }
+                    return true;
+                }))
+                .containsExactly(EtcdError.TOO_MANY_REQUESTS);
+        assertThat(context.isEnded()).isTrue();
+    }
+
+    private List<Object> defragment(IntPredicate busy) throws StorageException {
+        SteppedThreads threads = new SteppedThreads();
+        BufferedStorage storage = new BufferedStorage(
+                new BusyRewriting(busy),
+                BufferLimits.DEFAULT,
+                new BackendCommitLoop(threads, () -> 0, DurationObserver.NONE, (failure, attempts) -> Decision.STOP));
+        List<Object> outcomes = new ArrayList<>();
+        new Defragmenter(threads, storage).defragment(context, new ResponseCallback<>() {
+            @Override
+            public void succeed(Boolean rewritten) {
+                outcomes.add(rewritten);
+            }
+
+            @Override
+            public void fail(EtcdError error) {
+                outcomes.add(error);
+            }
+        });
+        threads.runAll();
+        return outcomes;
+    }
+}
