@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** etcd 3.7's feature gates ({@code server/features}), as {@code --feature-gates} sets them. */
+/** etcd's feature gates ({@code server/features}), as {@code --feature-gates} sets them. */
 public record FeatureGates(Map<Gate, Boolean> enabled) {
 
     /** A feature gate. Its stage determines whether AllAlpha or AllBeta sets it. */
@@ -24,7 +24,9 @@ public record FeatureGates(Map<Gate, Boolean> enabled) {
         SetMemberLocalAddr(Stage.ALPHA, false),
         PriorityRequest(Stage.ALPHA, false),
         TxnModeWriteWithSharedBuffer(Stage.BETA, true),
-        FastLeaseKeepAlive(Stage.BETA, true);
+        FastLeaseKeepAlive(Stage.BETA, true),
+        /** Of etcd 3.8. It has no effect, since a defragmentation never stops the member from serving. */
+        NonBlockingDefrag(Stage.BETA, true);
 
         private final Stage stage;
         private final boolean defaultEnabled;

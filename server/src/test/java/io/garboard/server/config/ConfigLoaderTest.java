@@ -403,6 +403,14 @@ class ConfigLoaderTest {
     }
 
     @Test
+    void theDefragmentationGateOfEtcd38IsAccepted() throws Exception {
+        FeatureGates.Gate gate = FeatureGates.Gate.NonBlockingDefrag;
+        assertThat(FeatureGates.parse("NonBlockingDefrag=true").isEnabled(gate)).isTrue();
+        assertThat(FeatureGates.parse("NonBlockingDefrag=false").isEnabled(gate))
+                .isFalse();
+    }
+
+    @Test
     void aBackendAndItsOptions() throws Exception {
         ServerConfig config =
                 load("--backend=sqlite", "--backend-option=a=1", "--backend-option=b=x=y", "--plugin-dir=/p");
