@@ -25,6 +25,8 @@ final class LeaderMonitor {
         checksWithoutLeader = member.hasLeader() ? 0 : checksWithoutLeader + 1;
         if (checksWithoutLeader >= CHECKS_WITHOUT_LEADER_MAX) {
             calls.leaderLost();
+        } else {
+            calls.leaderFound();
         }
         if (!member.unavailability().isEmpty()) {
             calls.failOverStreams();

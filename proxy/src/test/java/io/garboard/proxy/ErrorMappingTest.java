@@ -10,6 +10,7 @@ import io.garboard.etcd.rpc.KVGrpc.KVBlockingStub;
 import io.garboard.etcd.rpc.MaintenanceGrpc.MaintenanceBlockingStub;
 import io.garboard.etcd.rpc.PutRequest;
 import io.garboard.etcd.rpc.RangeRequest;
+import io.garboard.etcd.rpc.SnapshotRequest;
 import io.garboard.etcd.rpc.StatusRequest;
 import io.grpc.CallOptions;
 import io.grpc.Metadata;
@@ -116,10 +117,12 @@ final class ErrorMappingTest {
     }
 
     @Test
-    void aLearnerServesSerializableReadsAndItsStatusOnly() {
+    void aLearnerServesOnlySerializableReadsItsStatusAndSnapshots() {
         PROXY.member.learner = true;
         assertThat(kv.range(SERIALIZABLE).getCount()).isZero();
         PROXY.client(MaintenanceBlockingStub.class).status(StatusRequest.getDefaultInstance());
+        assertThat(PROXY.client(MaintenanceBlockingStub.class).snapshot(SnapshotRequest.getDefaultInstance()))
+                .isExhausted();
         Status status = statusOf(() -> kv.range(RANGE));
         assertThat(status.getDescription()).isEqualTo(EtcdError.NOT_SUPPORTED_FOR_LEARNER.text());
     }

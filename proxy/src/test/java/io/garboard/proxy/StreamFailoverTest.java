@@ -3,6 +3,7 @@ package io.garboard.proxy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import com.linecorp.armeria.client.RefusedStreamException;
 import io.garboard.core.error.EtcdError;
 import io.garboard.etcd.rpc.AuthGrpc.AuthStub;
 import io.garboard.etcd.rpc.AuthenticateRequest;
@@ -100,14 +101,40 @@ final class StreamFailoverTest {
     @Test
     void linearizableRangeStreamsOfTheGoClientLeave() throws Exception {
         proxy.member.unavailability = HUNG;
-        assertSentAway(list(goClient(KVStub.class), false), HUNG);
+        assertRefused();
         assertThat(list(goClient(KVStub.class), true).isOk()).isTrue();
         assertThat(list(proxy.client(KVStub.class), false).isOk()).isTrue();
     }
 
+    /** REFUSED_STREAM is what makes a gRPC client repeat a call. */
+    private void assertRefused() throws Exception {
+        assertThat(list(goClient(KVStub.class), false).getCause()).hasRootCauseInstanceOf(RefusedStreamException.class);
+    }
+
     @Test
     void aRangeStreamWaitsOutAnElection() throws Exception {
+        try (RunningProxy patient = new RunningProxy(config -> config.electionTimeoutMillis(50_000))) {
+            patient.member.leaderKnown = false;
+            patient.member.unavailability = NO_LEADER;
+            KVStub stub = patient.client(KVStub.class, client -> client.addHeader("client-api-version", "3.7"));
+            assertThat(list(stub, false).isOk()).isTrue();
+        }
+    }
+
+    @Test
+    void aRangeStreamLeavesAMemberThatHasLostItsLeader() throws Exception {
+        Collected<WatchResponse> needsLeader =
+                watch(proxy.client(WatchStub.class, client -> client.addHeader("hasleader", "true")));
+        assertThat(needsLeader.take().getCreated()).isTrue();
         loseLeader();
+        assertThat(needsLeader.end().getDescription()).isEqualTo(NO_LEADER);
+
+        assertRefused();
+        assertThat(list(goClient(KVStub.class), true).isOk()).isTrue();
+        assertThat(list(proxy.client(KVStub.class), false).isOk()).isTrue();
+
+        proxy.member.leaderKnown = true;
+        proxy.member.unavailability = "";
         assertThat(list(goClient(KVStub.class), false).isOk()).isTrue();
     }
 

@@ -126,7 +126,7 @@ final class WatchOverGrpcTest {
     }
 
     @Test
-    void aLearnerServesNoStreams() throws Exception {
+    void aLearnerServesNoWatches() throws Exception {
         proxy.member.learner = true;
         Collected<WatchResponse> responses = new Collected<>();
         watch.watch(responses);

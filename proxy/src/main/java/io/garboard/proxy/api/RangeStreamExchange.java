@@ -61,8 +61,8 @@ final class RangeStreamExchange extends StreamExchange<RangeRequest, RangeStream
     }
 
     /**
-     * Returns true only before the first chunk of a linearizable range, and only if this member is stalled. The call
-     * waits out a mere election instead of failing, because etcd's Go client never retries it.
+     * Returns true only before the first chunk of a linearizable range, if this member is stalled or has lost its
+     * leader. The call waits out a mere election, because the client would repeat it only once.
      */
     @Override
     protected boolean needsAnotherMember() {
@@ -70,7 +70,15 @@ final class RangeStreamExchange extends StreamExchange<RangeRequest, RangeStream
                 && !request.getSerializable()
                 && !begun
                 && suggestsFailover()
-                && super.needsAnotherMember();
+                && (super.needsAnotherMember() || hasGivenUpOnLeader());
+    }
+
+    /** etcd's Go client never retries this call, but grpc-go below it repeats a refused stream. */
+    @Override
+    protected void sendAway(Status status) {
+        if (!begun) {
+            refuse(status);
+        }
     }
 
     private static @Nullable Status refusal(RangeRequest range) {

@@ -30,6 +30,11 @@ final class SnapshotExchange extends PolledExchange<SnapshotRequest, SnapshotRes
         return true;
     }
 
+    @Override
+    protected boolean isServedByLearner() {
+        return true;
+    }
+
     /** Never fails over: an operator must be able to take a snapshot of an unhealthy member. */
     @Override
     protected boolean needsAnotherMember() {

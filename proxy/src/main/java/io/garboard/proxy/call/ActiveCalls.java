@@ -35,6 +35,7 @@ public final class ActiveCalls {
     private volatile @Nullable CompletableFuture<Void> idle;
     private volatile boolean stopping;
     private volatile boolean refusing;
+    private volatile boolean leaderLost;
 
     /** @param warnNanos the duration above which a call is logged as slow; 0 disables this log */
     public ActiveCalls(Member member, GrpcMetrics metrics, long warnNanos) {
@@ -107,6 +108,10 @@ public final class ActiveCalls {
 
     boolean hasLeader() {
         return member.hasLeader();
+    }
+
+    boolean isLeaderLost() {
+        return leaderLost;
     }
 
     String unavailability() {
@@ -185,11 +190,16 @@ public final class ActiveCalls {
 
     /** Ends the streams that require a leader. Call once the member has had no leader for too long. */
     public void leaderLost() {
+        leaderLost = true;
         for (StreamExchange<?, ?> stream : streams) {
             if (stream.requiresLeader()) {
                 stream.end(EtcdError.NO_LEADER);
             }
         }
+    }
+
+    public void leaderFound() {
+        leaderLost = false;
     }
 
     /** Ends the streams that this unavailable member cannot serve, so that their clients try another. */

@@ -103,6 +103,11 @@ public abstract class Exchange<I extends MessageLite, O extends MessageLite> {
         /** Ends the call with a status. Call at most once. */
         void end(Status status);
 
+        /** Like {@link #end}, but tells the client that it may repeat the call, if the protocol has a way to. */
+        default void refuse(Status status) {
+            end(status);
+        }
+
         /** Aborts the stream or its connection if part of the response is still unsent. Call after {@link #end}. */
         default void discardUnsent() {}
     }
@@ -308,6 +313,14 @@ public abstract class Exchange<I extends MessageLite, O extends MessageLite> {
             // A call that has waited in vain for a leader must get the "no leader" error unchanged.
             boolean leaderless = leaderPolls > 0 && leaderPolls > WatchResumption.leaderPolls(opening.name());
             transport.end(leaderless ? status : WatchResumption.retryable(opening.name(), status, transport));
+        }
+    }
+
+    /** Ends a call that has had no effect and has sent nothing, so that a gRPC client repeats it by itself. */
+    protected final void refuse(Status status) {
+        if (!ended) {
+            finish(status);
+            transport.refuse(status);
         }
     }
 

@@ -308,6 +308,12 @@ public abstract class HttpCall<I extends Message, O extends MessageLite>
     }
 
     @Override
+    public final void refuse(Status status) {
+        close();
+        stream.refuse(status);
+    }
+
+    @Override
     public final void discardUnsent() {
         stream.discardUnsent();
     }

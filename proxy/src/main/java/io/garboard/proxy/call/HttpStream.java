@@ -72,6 +72,11 @@ public interface HttpStream {
     /** Ends the response with a status. No message or status may follow. */
     void end(Status status);
 
+    /** Like {@link #end} before any response, but gRPC resets the stream with REFUSED_STREAM instead. */
+    default void refuse(Status status) {
+        end(status);
+    }
+
     /** Called instead of {@link #end} when the client has canceled or disconnected. */
     void abort(Throwable cause);
 

@@ -4,6 +4,7 @@ import com.google.protobuf.MessageLite;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.ResponseCallback;
+import io.grpc.Status;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
@@ -29,7 +30,7 @@ public abstract class StreamExchange<I extends MessageLite, O extends MessageLit
 
     @Override
     protected final void opened() {
-        if (admit(!unary, false) && !failOver()) {
+        if (admit(!unary, isServedByLearner()) && !failOver()) {
             context().setJoinsFragments(ActiveCalls.isGoClient(transport));
             admitted();
             if (isOpen()) {
@@ -37,6 +38,10 @@ public abstract class StreamExchange<I extends MessageLite, O extends MessageLit
                 receiveNext();
             }
         }
+    }
+
+    protected boolean isServedByLearner() {
+        return false;
     }
 
     /**
@@ -55,14 +60,24 @@ public abstract class StreamExchange<I extends MessageLite, O extends MessageLit
         return !requiresLeader && suggestsFailover() && !calls().hasLeader();
     }
 
+    /** Like {@link #shouldFailOverForLeader}, but only once the wait has outlasted a usual election. */
+    protected final boolean hasGivenUpOnLeader() {
+        return shouldFailOverForLeader() && calls().isLeaderLost();
+    }
+
     /** If the client should fail over to another member, ends the stream after a pause and returns true. */
     protected final boolean failOver() {
         String reason = calls().unavailability();
         if (reason.isEmpty() || !needsAnotherMember()) {
             return false;
         }
-        later(EndpointFailover.PAUSE_MILLIS, () -> end(EndpointFailover.endOfStream(reason)));
+        later(EndpointFailover.PAUSE_MILLIS, () -> sendAway(EndpointFailover.endOfStream(reason)));
         return true;
+    }
+
+    /** Ends the stream for {@link #failOver}. */
+    protected void sendAway(Status status) {
+        end(status);
     }
 
     /** Runs {@link #failOver} on the event loop. Thread-safe. */

@@ -258,6 +258,15 @@ final class GrpcStream implements HttpStream {
         finish(GrpcResponse.failure(httpStatus, status));
     }
 
+    @Override
+    public void refuse(Status status) {
+        ended = true;
+        if (mayWrite()) {
+            var unused = http2.resetStream(ctx, stream.id(), Http2Error.REFUSED_STREAM.code(), ctx.newPromise());
+            http2.flush(ctx);
+        }
+    }
+
     private void finish(Http2Headers last) {
         if (!mayWrite()) {
             return;
