@@ -98,6 +98,7 @@
     <jackson3.version>3.2.2</jackson3.version>
     <jimfs.version>1.3.2</jimfs.version>
     <jazzer.version>0.30.0</jazzer.version>
+    <lincheck.version>3.7</lincheck.version>
     <servlet-api.version>6.0.0</servlet-api.version>
 
     <!-- Build. Error Prone 2.42 and NullAway 0.12 are the last that run on JDK 17. -->
@@ -110,6 +111,7 @@
 
     <!-- Extra JVM flags for tests: empty on JDK 17, filled by the jdk24+ profile. -->
     <test.jvm.flags></test.jvm.flags>
+    <test.jvm.opens></test.jvm.opens>
     <test.jvm.heap>-Xmx1g</test.jvm.heap>
     <!-- The TCK has its own defaults, which -Dthorough restores. -->
     <test.tck>-Dtck.seeds=1 -Dtck.kill.rounds=1</test.tck>
@@ -357,6 +359,11 @@
         <version>${jazzer.version}</version>
       </dependency>
       <dependency>
+        <groupId>org.jetbrains.lincheck</groupId>
+        <artifactId>lincheck</artifactId>
+        <version>${lincheck.version}</version>
+      </dependency>
+      <dependency>
         <groupId>jakarta.servlet</groupId>
         <artifactId>jakarta.servlet-api</artifactId>
         <version>${servlet-api.version}</version>
@@ -550,7 +557,7 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.5.6</version>
           <configuration>
-            <argLine>${test.jvm.heap} ${test.jvm.compiler} ${test.jvm.flags} ${test.tck}</argLine>
+            <argLine>${test.jvm.heap} ${test.jvm.compiler} ${test.jvm.flags} ${test.jvm.opens} ${test.tck}</argLine>
             <forkCount>${test.forks}</forkCount>
             <trimStackTrace>false</trimStackTrace>
             <systemPropertyVariables>

@@ -52,6 +52,11 @@
       <scope>test</scope>
     </dependency>
     <dependency>
+      <groupId>org.jetbrains.lincheck</groupId>
+      <artifactId>lincheck</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>ch.qos.logback</groupId>
       <artifactId>logback-classic</artifactId>
       <scope>test</scope>
@@ -61,6 +66,8 @@
   <properties>
     <test.forks>2</test.forks>
     <test.jvm.compiler>${test.jvm.models}</test.jvm.compiler>
+    <!-- Lincheck reads the fields of the JDK's comparators. -->
+    <test.jvm.opens>--add-opens=java.base/java.util=ALL-UNNAMED</test.jvm.opens>
   </properties>
 
   <build>
