@@ -22,6 +22,8 @@ import java.util.function.Supplier;
 final class BadRequests {
     private static final ByteString LARGE = ByteString.copyFrom(new byte[1_600_000]);
     private static final int MAX_TXN_OPS = 128;
+    private static final List<Long> EXTREMES =
+            List.of(Long.MIN_VALUE, Long.MIN_VALUE + 1, 1L << 32, Long.MAX_VALUE - 1, Long.MAX_VALUE);
 
     private final SplittableRandom random;
     private final World world;
@@ -65,11 +67,47 @@ final class BadRequests {
                 this::leaseThatExists,
                 this::leaseTooLong,
                 () -> revoke(123_456_789),
-                this::timeToLiveOfNoLease);
+                this::timeToLiveOfNoLease,
+                () -> range(everything().setRevision(extreme())),
+                () -> range(everything().setLimit(extreme())),
+                () -> range(everything().setMinModRevision(extreme()).setMaxCreateRevision(extreme())),
+                () -> range(everything().setMaxModRevision(extreme()).setMinCreateRevision(extreme())),
+                () -> compact(extreme()),
+                () -> put(put().setLease(extreme())),
+                this::extremeCompare,
+                this::extremeLease);
     }
 
     Call<?, ?> next() {
         return kinds.get(random.nextInt(kinds.size())).get();
+    }
+
+    private long extreme() {
+        return EXTREMES.get(random.nextInt(EXTREMES.size()));
+    }
+
+    private RangeRequest.Builder everything() {
+        return range().setRangeEnd(ByteString.copyFrom(new byte[1]));
+    }
+
+    private Call<?, ?> extremeCompare() {
+        Compare.Builder compare = Compare.newBuilder().setKey(keys.key()).setResultValue(random.nextInt(4));
+        switch (random.nextInt(4)) {
+            case 0 -> compare.setTarget(Compare.CompareTarget.VERSION).setVersion(extreme());
+            case 1 -> compare.setTarget(Compare.CompareTarget.CREATE).setCreateRevision(extreme());
+            case 2 -> compare.setTarget(Compare.CompareTarget.MOD).setModRevision(extreme());
+            default -> compare.setTarget(Compare.CompareTarget.LEASE).setLease(extreme());
+        }
+        return txn(TxnRequest.newBuilder().addCompare(compare));
+    }
+
+    private Call<?, ?> extremeLease() {
+        return Call.of(
+                LeaseGrpc.getLeaseGrantMethod(),
+                LeaseGrantRequest.newBuilder()
+                        .setID(extreme())
+                        .setTTL(random.nextBoolean() ? 100_000 : Long.MAX_VALUE)
+                        .build());
     }
 
     private long compacted() {

@@ -5,6 +5,7 @@ import com.google.protobuf.Message;
 import io.garboard.etcd.auth.Permission;
 import io.garboard.etcd.rpc.AuthRoleGetRequest;
 import io.garboard.etcd.rpc.AuthRoleGetResponse;
+import io.garboard.etcd.rpc.HashKVRequest;
 import io.garboard.etcd.rpc.HashKVResponse;
 import io.garboard.etcd.rpc.RangeRequest;
 import io.garboard.etcd.rpc.RequestOp;
@@ -86,6 +87,13 @@ final class DeliberateDifferences {
                 .clearDbSizeQuota()
                 .clearDowngradeInfo()
                 .build();
+    }
+
+    /** A compaction of more than 16 MiB takes no hash, so the revision is refused as by etcd after a restart. */
+    static boolean isHashOfALargeCompaction(Message request, World world, Outcome other) {
+        return request instanceof HashKVRequest hash
+                && hash.getRevision() <= world.compactedRevision()
+                && other.text().endsWith("required revision has been compacted");
     }
 
     /** HashKVResponse.hash_revision exists since 3.6. */

@@ -1,11 +1,18 @@
 package io.garboard.conformance.differential;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
 import io.garboard.conformance.harness.ServerKind;
+import io.garboard.etcd.rpc.CompactionRequest;
+import io.garboard.etcd.rpc.DeleteRangeRequest;
 import io.garboard.etcd.rpc.KVGrpc;
 import io.garboard.etcd.rpc.LeaseGrpc;
 import io.garboard.etcd.rpc.LeaseLeasesRequest;
 import io.garboard.etcd.rpc.MaintenanceGrpc;
+import io.garboard.etcd.rpc.PutRequest;
 import io.garboard.etcd.rpc.RangeRequest;
+import io.garboard.etcd.rpc.WatchCreateRequest;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -26,6 +33,7 @@ final class DifferentialRun implements AutoCloseable {
     private final RequestGenerator requests;
     private final WatchOperations watches;
     private final Deque<Object> recent = new ArrayDeque<>();
+    private boolean large;
 
     DifferentialRun(long seed, ServerKind kind, String... extraFlags) throws IOException {
         this.seed = seed;
@@ -33,7 +41,44 @@ final class DifferentialRun implements AutoCloseable {
         etcd = new Side(ServerKind.ETCD);
         other = new Side(kind, extraFlags);
         requests = new RequestGenerator(random, world);
-        watches = new WatchOperations(random, world, etcd, other);
+        watches = new WatchOperations(
+                random, world, etcd, other, () -> step(Call.of(KVGrpc.getPutMethod(), requests.put())));
+    }
+
+    /** Fills the store beyond 16 MiB, compacts it, and deletes more at once than one watch response holds. */
+    void fillLarge() {
+        for (int i = 0; i < 40; i++) {
+            byte[] value = new byte[random.nextInt(400_000, 800_000)];
+            random.nextBytes(value);
+            step(Call.of(
+                    KVGrpc.getPutMethod(),
+                    PutRequest.newBuilder()
+                            .setKey(ByteString.copyFromUtf8("c/" + i))
+                            .setValue(ByteString.copyFrom(value))
+                            .build()));
+        }
+        ByteString from = ByteString.copyFromUtf8("c/3");
+        ByteString to = ByteString.copyFromUtf8("c/38");
+        WatchCreateRequest watch = WatchCreateRequest.newBuilder()
+                .setKey(from)
+                .setRangeEnd(to)
+                .setPrevKv(true)
+                .setFragment(true)
+                .build();
+        DeleteRangeRequest delete =
+                DeleteRangeRequest.newBuilder().setKey(from).setRangeEnd(to).build();
+        assertThat(watches.watchDuring(watch, () -> step(Call.of(KVGrpc.getDeleteRangeMethod(), delete))))
+                .as("fragments")
+                .isNotEmpty();
+        step(Call.of(KVGrpc.getPutMethod(), PutRequest.newBuilder().setKey(from).build()));
+        step(Call.of(
+                KVGrpc.getCompactMethod(),
+                CompactionRequest.newBuilder()
+                        .setRevision(world.revision() - 1)
+                        .setPhysical(true)
+                        .build()));
+        step(Call.of(MaintenanceGrpc.getHashKVMethod(), RequestGenerator.hashAt(0)));
+        large = true;
     }
 
     void run(int operations) throws IOException {
@@ -69,7 +114,8 @@ final class DifferentialRun implements AutoCloseable {
         Outcome expected = etcd.run(call);
         Outcome actual = concurrent.join();
         String difference = Equivalence.difference(call, expected, actual);
-        if (difference != null) {
+        if (difference != null
+                && !(large && DeliberateDifferences.isHashOfALargeCompaction(call.request(), world, actual))) {
             throw new AssertionError(difference);
         }
         if (expected.response() != null) {

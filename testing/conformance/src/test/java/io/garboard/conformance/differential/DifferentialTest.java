@@ -44,6 +44,16 @@ class DifferentialTest {
         compare(Long.getLong("seed", 4), ServerKind.PROXY, Integer.getInteger("operations", 2_000));
     }
 
+    @Test
+    void answersAsEtcdDoesWithALargeStore() throws Exception {
+        Insist.onScene(() -> {
+            try (DifferentialRun run = new DifferentialRun(Long.getLong("seed", 5), ServerKind.firstUnderTest())) {
+                run.fillLarge();
+                run.run(Integer.getInteger("operations", 150));
+            }
+        });
+    }
+
     /** All but the keys that are no text, which no configuration can name. */
     @Test
     void answersAsEtcdDoesWithValuesEncrypted(@TempDir Path directory) throws Exception {

@@ -21,6 +21,13 @@ final class KeySpace {
 
         private static final ByteString TO_THE_END = ByteString.copyFrom(new byte[1]);
 
+        boolean contains(ByteString other) {
+            var order = ByteString.unsignedLexicographicalComparator();
+            return end.isEmpty()
+                    ? key.equals(other)
+                    : order.compare(key, other) <= 0 && (end.equals(TO_THE_END) || order.compare(other, end) < 0);
+        }
+
         /** Whether it ends before it begins. */
         boolean isEmpty() {
             return !end.isEmpty()
@@ -89,6 +96,10 @@ final class KeySpace {
             keys.add(ByteString.copyFrom(new byte[] {'z', (byte) last}));
             keys.add(ByteString.copyFrom(new byte[] {(byte) last}));
             keys.add(ByteString.copyFrom(new byte[] {(byte) last, (byte) 0xff}));
+        }
+        // Around LMDB's limit of 511 bytes, beyond a page, and beyond 64 KiB; each is a prefix of the next.
+        for (int length : new int[] {511, 512, 5_000, 70_000}) {
+            keys.add(ByteString.copyFromUtf8("b/" + "x".repeat(length - 2)));
         }
         return List.copyOf(keys);
     }

@@ -1,5 +1,7 @@
 package io.garboard.conformance.differential;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import com.google.protobuf.ByteString;
 import io.garboard.etcd.rpc.WatchCreateRequest;
 import java.util.List;
@@ -15,8 +17,11 @@ final class WatchOperations {
     private final KeySpace keys;
     private final Side etcd;
     private final Side other;
+    private final Runnable write;
 
-    WatchOperations(SplittableRandom random, World world, Side etcd, Side other) {
+    /** @param write sends both sides a request that usually makes a revision */
+    WatchOperations(SplittableRandom random, World world, Side etcd, Side other, Runnable write) {
+        this.write = write;
         this.random = random;
         this.world = world;
         keys = new KeySpace(random);
@@ -32,7 +37,7 @@ final class WatchOperations {
         } else if (draw < 8 && etcd.watches().activeCount() > 0) {
             return cancel();
         } else if (draw == 8) {
-            return aside();
+            return random.nextBoolean() ? aside() : ofTheFuture();
         }
         sync();
         return "watch sync";
@@ -86,6 +91,39 @@ final class WatchOperations {
             compare(one, two);
         }
         return "watch aside " + request;
+    }
+
+    /** A watcher that starts at a revision to come, and is told nothing before it. */
+    private String ofTheFuture() {
+        long start = world.revision() + 2 + random.nextInt(5);
+        WatchCreateRequest request = request(0)
+                .setStartRevision(start)
+                .setWatchId(random.nextBoolean() ? 0 : Long.MAX_VALUE)
+                .build();
+        var unused = watchDuring(request, () -> {
+            while (world.revision() < start + 5) {
+                write.run();
+            }
+        });
+        return "watch of the future " + request;
+    }
+
+    /** Compares a watcher on a stream of its own. Returns the sizes of its fragments, which must be equal too. */
+    List<Integer> watchDuring(WatchCreateRequest request, Runnable writes) {
+        try (WatchSession one = new WatchSession(etcd.client());
+                WatchSession two = new WatchSession(other.client())) {
+            one.create(request);
+            two.create(request);
+            writes.run();
+            for (WatchSession session : List.of(one, two)) {
+                if (session.activeCount() > 0) {
+                    session.sync(world.revision());
+                }
+            }
+            compare(one, two);
+            assertThat(two.fragments(request.getWatchId())).isEqualTo(one.fragments(request.getWatchId()));
+            return one.fragments(request.getWatchId());
+        }
     }
 
     private WatchCreateRequest.Builder request(long oldest) {

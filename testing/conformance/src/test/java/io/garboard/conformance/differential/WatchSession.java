@@ -66,6 +66,10 @@ final class WatchSession implements AutoCloseable {
         });
     }
 
+    synchronized List<Integer> fragments(long watchId) {
+        return List.copyOf(log(watchId).fragments);
+    }
+
     synchronized long activeCount() {
         return active().size();
     }

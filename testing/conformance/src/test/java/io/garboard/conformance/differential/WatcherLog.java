@@ -10,16 +10,24 @@ final class WatcherLog {
     private final List<Object> told = new ArrayList<>();
     private long lastRevision;
     private boolean canceled;
+    private boolean fragmented;
 
-    /** How the server batches events is its own affair, except that one revision must not be split. */
+    /** The number of events in each response that had the fragment flag. */
+    final List<Integer> fragments = new ArrayList<>();
+
+    /** How the server batches events is its own affair, except that one revision is split only into fragments. */
     void add(WatchResponse response) {
         if (response.getCreated()) {
             told.add("created at " + response.getHeader().getRevision());
         }
         if (response.getEventsCount() > 0) {
             long first = response.getEvents(0).getKv().getModRevision();
-            if (first <= lastRevision) {
+            if (first < lastRevision || (first == lastRevision && !fragmented)) {
                 told.add("revision " + first + " came after " + lastRevision);
+            }
+            fragmented = response.getFragment();
+            if (fragmented) {
+                fragments.add(response.getEventsCount());
             }
             for (Event event : response.getEventsList()) {
                 told.add(event);

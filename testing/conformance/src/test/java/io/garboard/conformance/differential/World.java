@@ -2,9 +2,12 @@ package io.garboard.conformance.differential;
 
 import com.google.protobuf.Message;
 import io.garboard.etcd.rpc.CompactionRequest;
+import io.garboard.etcd.rpc.DeleteRangeRequest;
 import io.garboard.etcd.rpc.LeaseGrantResponse;
 import io.garboard.etcd.rpc.LeaseRevokeRequest;
+import io.garboard.etcd.rpc.RequestOp;
 import io.garboard.etcd.rpc.ResponseHeader;
+import io.garboard.etcd.rpc.TxnRequest;
 import io.garboard.etcd.rpc.TxnResponse;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -18,7 +21,7 @@ public final class World {
     private long revision = 1;
     private long compactedRevision;
     private long nextLease = 1_000;
-    /** Revisions at which a key may have been deleted and put again. */
+    /** Revisions at which a transaction deleted a range and put a key in it. */
     private final Set<Long> rewritten = new HashSet<>();
 
     long revision() {
@@ -57,13 +60,41 @@ public final class World {
         Object header = response.getField(response.getDescriptorForType().findFieldByName("header"));
         revision = Math.max(revision, ((ResponseHeader) header).getRevision());
         if (response instanceof TxnResponse transaction) {
-            rewritten.add(transaction.getHeader().getRevision());
+            if (rewrites((TxnRequest) call.request(), transaction)) {
+                rewritten.add(transaction.getHeader().getRevision());
+            }
         } else if (response instanceof LeaseGrantResponse grant) {
             leases.add(grant.getID());
         } else if (call.request() instanceof LeaseRevokeRequest revoke) {
             leases.remove(revoke.getID());
         } else if (call.request() instanceof CompactionRequest compaction) {
             compactedRevision = compaction.getRevision();
+        }
+    }
+
+    private static boolean rewrites(TxnRequest request, TxnResponse response) {
+        List<RequestOp> executed = new ArrayList<>();
+        collect(request, response, executed);
+        for (RequestOp op : executed) {
+            DeleteRangeRequest delete = op.getRequestDeleteRange();
+            KeySpace.Span span = new KeySpace.Span(delete.getKey(), delete.getRangeEnd());
+            if (op.hasRequestDeleteRange()
+                    && executed.stream()
+                            .anyMatch(put -> put.hasRequestPut()
+                                    && span.contains(put.getRequestPut().getKey()))) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private static void collect(TxnRequest request, TxnResponse response, List<RequestOp> executed) {
+        List<RequestOp> branch = response.getSucceeded() ? request.getSuccessList() : request.getFailureList();
+        for (int i = 0; i < branch.size(); i++) {
+            executed.add(branch.get(i));
+            if (branch.get(i).hasRequestTxn()) {
+                collect(branch.get(i).getRequestTxn(), response.getResponses(i).getResponseTxn(), executed);
+            }
         }
     }
 }
