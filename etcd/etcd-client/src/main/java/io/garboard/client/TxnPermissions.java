@@ -1,9 +1,9 @@
 package io.garboard.client;
 
-import io.garboard.etcd.txn.Txns;
 import io.garboard.etcd.rpc.Compare;
 import io.garboard.etcd.rpc.RequestOp;
 import io.garboard.etcd.rpc.TxnRequest;
+import io.garboard.etcd.txn.Txns;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;

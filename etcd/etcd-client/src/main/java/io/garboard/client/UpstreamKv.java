@@ -1,16 +1,15 @@
 package io.garboard.client;
 
-import io.garboard.etcd.rpc.AuthStatusResponse;
-import io.garboard.etcd.rpc.AuthStatusRequest;
-import io.garboard.etcd.rpc.AuthGrpc;
-import io.garboard.core.service.Responses;
-import java.util.Collections;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.row.ResponseBuffer;
 import io.garboard.core.service.KvService;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.ResponseCallback;
+import io.garboard.core.service.Responses;
 import io.garboard.core.task.HeapShare;
+import io.garboard.etcd.rpc.AuthGrpc;
+import io.garboard.etcd.rpc.AuthStatusRequest;
+import io.garboard.etcd.rpc.AuthStatusResponse;
 import io.garboard.etcd.rpc.CompactionRequest;
 import io.garboard.etcd.rpc.CompactionResponse;
 import io.garboard.etcd.rpc.DeleteRangeRequest;
@@ -22,6 +21,7 @@ import io.garboard.etcd.wire.DeleteRangeResponse;
 import io.garboard.etcd.wire.PutResponse;
 import io.garboard.etcd.wire.RangeResponse;
 import io.garboard.etcd.wire.TxnResponse;
+import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 import java.util.function.Supplier;

@@ -1,17 +1,17 @@
 package io.garboard.server.fuzz;
 
-import java.util.Map;
-import java.net.SocketTimeoutException;
-import java.net.SocketException;
-import java.net.InetAddress;
-import java.net.Socket;
-import java.io.IOException;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.garboard.server.fuzz.Connection.Response;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.net.SocketException;
+import java.net.SocketTimeoutException;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 
 /** Calls the JSON gateway and the console's API. */
@@ -85,7 +85,8 @@ final class JsonCalls {
         boolean isConsole = routes.equals(CONSOLE);
         Response response;
         if (draws.oneIn(4)) {
-            response = member.checked(overHttp1(isConsole ? member.consolePort() : member.clientPort(), headers, body, draws));
+            response = member.checked(
+                    overHttp1(isConsole ? member.consolePort() : member.clientPort(), headers, body, draws));
         } else {
             Connection connection = isConsole ? member.console() : member.client();
             connection.open(headers);
@@ -109,7 +110,8 @@ final class JsonCalls {
         String text = new String(body, ISO_8859_1);
         head.append(
                 draws.oneIn(2) && body.length > 0
-                        ? "transfer-encoding: chunked\r\n\r\n" + Integer.toHexString(body.length) + "\r\n" + text + "\r\n0\r\n\r\n"
+                        ? "transfer-encoding: chunked\r\n\r\n" + Integer.toHexString(body.length) + "\r\n" + text
+                                + "\r\n0\r\n\r\n"
                         : "content-length: " + body.length + "\r\n\r\n" + text);
         try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
             socket.setSoTimeout(Connection.PATIENCE_MILLIS);

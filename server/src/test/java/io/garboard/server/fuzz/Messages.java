@@ -1,6 +1,5 @@
 package io.garboard.server.fuzz;
 
-import java.util.Base64;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
@@ -8,6 +7,7 @@ import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.DynamicMessage;
 import com.google.protobuf.UnknownFieldSet;
+import java.util.Base64;
 import java.util.List;
 
 /** Draws protobuf messages of any type, whose names and keys mostly meet those that the member has. */
@@ -30,7 +30,15 @@ record Messages(Draws draws, FuzzedMember member) {
             "\0",
             "");
 
-    private static final List<String> NAMES = List.of("app", "root", "other", "", "3.5", "3.6.0", "YQ==", Base64.getEncoder().encodeToString(("$2$04$" + "a".repeat(53)).getBytes(UTF_8)));
+    private static final List<String> NAMES = List.of(
+            "app",
+            "root",
+            "other",
+            "",
+            "3.5",
+            "3.6.0",
+            "YQ==",
+            Base64.getEncoder().encodeToString(("$2$04$" + "a".repeat(53)).getBytes(UTF_8)));
 
     DynamicMessage of(Descriptor type) {
         return of(type, 0);

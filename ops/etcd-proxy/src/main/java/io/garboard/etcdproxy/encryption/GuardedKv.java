@@ -113,7 +113,8 @@ final class GuardedKv implements KvService {
         } else if (!now.rules().allow(request)) {
             callback.fail(EtcdError.ENCRYPTION_CHANGED);
         } else {
-            TxnRequest txn = TxnRequest.newBuilder().addSuccess(Txns.put(request)).build();
+            TxnRequest txn =
+                    TxnRequest.newBuilder().addSuccess(Txns.put(request)).build();
             guard(context, now, txn, callback.map(Txns::onlyPut));
         }
     }
