@@ -11,11 +11,14 @@ import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.Enumeration;
 import java.util.List;
+import java.util.Map;
 import java.util.ServiceConfigurationError;
 import java.util.ServiceLoader;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -25,6 +28,12 @@ final class PluginFolder {
 
     private static final String JAR = ".jar";
     private static final String SERVICES = "META-INF/services/";
+
+    /**
+     * The class loaders that have loaded providers, by SPI and state of their jars. A running member loads its plug-ins
+     * again to check them, and the JVM lets only one class loader load a native library.
+     */
+    private static final Map<List<?>, PluginClassLoader> LOADERS = new ConcurrentHashMap<>();
 
     private PluginFolder() {}
 
@@ -74,10 +83,33 @@ final class PluginFolder {
     private static <T> List<Found<T>> loadOne(Class<T> spi, Path source, List<Path> jars, ClassLoader host)
             throws ConfigException {
         URL[] urls = new URL[jars.size()];
+        List<Object> key = new ArrayList<>(List.of(spi, host));
         for (int i = 0; i < urls.length; i++) {
             urls[i] = url(jars.get(i));
+            key.add(stamp(jars.get(i)));
         }
-        PluginClassLoader loader = new PluginClassLoader(String.valueOf(source.getFileName()), urls, host);
+        PluginClassLoader loader = LOADERS.get(key);
+        if (loader == null) {
+            loader = new PluginClassLoader(String.valueOf(source.getFileName()), urls, host);
+        }
+        List<Found<T>> found = providers(spi, source, loader);
+        LOADERS.put(key, loader);
+        return found;
+    }
+
+    /** Returns a text that changes when the jar is written, replaced or made unreadable. */
+    private static String stamp(Path jar) throws ConfigException {
+        try {
+            BasicFileAttributes attributes = Files.readAttributes(jar, BasicFileAttributes.class);
+            return jar + " " + attributes.fileKey() + " " + attributes.size() + " " + attributes.lastModifiedTime()
+                    + " " + Files.isReadable(jar);
+        } catch (IOException e) {
+            throw new ConfigException("cannot read plugin " + jar + ": " + e, e);
+        }
+    }
+
+    private static <T> List<Found<T>> providers(Class<T> spi, Path source, PluginClassLoader loader)
+            throws ConfigException {
         List<Found<T>> found = new ArrayList<>();
         try {
             PluginContext context = new PluginContext(loader);

@@ -32,7 +32,7 @@ final class FileTrial {
     private final Supplier<List<?>> inputs;
     private final StartCheck check;
     private List<?> seen;
-    private List<?> checked;
+    private @Nullable List<?> checked;
     private int looksSinceCheck;
     private boolean mayRetry;
     private volatile String error = "";
@@ -52,7 +52,13 @@ final class FileTrial {
 
     void look() {
         List<?> before = seen;
-        seen = inputs.get();
+        try {
+            seen = inputs.get();
+        } catch (RuntimeException e) {
+            error = ErrorText.of(e);
+            checked = null;
+            return;
+        }
         boolean isRetryDue = mayRetry && ++looksSinceCheck >= RETRY_LOOKS;
         if (!seen.equals(before) || (seen.equals(checked) && !isRetryDue)) {
             return;

@@ -40,6 +40,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class NextStartCheck implements Check, AutoCloseable {
     private static final long INTERVAL_MILLIS = 5_000;
+    private static final String ENCRYPTION = "encryption";
 
     private final StartArguments arguments;
     private final ServerConfig running;
@@ -77,7 +78,7 @@ final class NextStartCheck implements Check, AutoCloseable {
         trials.put("settings", new FileTrial(this::settingsStamps, this::checkSettings));
         trials.put("tls", new FileTrial(() -> FileTrial.stamps(newTlsFiles().stream()), this::checkTls));
         trials.put("plugins", plugins);
-        trials.put("encryption", new FileTrial(this::encryptionInputs, this::checkEncryption));
+        trials.put(ENCRYPTION, new FileTrial(this::encryptionInputs, this::checkEncryption));
         trials.put("backup", new FileTrial(this::backupInputs, this::checkBackup));
     }
 
@@ -107,8 +108,11 @@ final class NextStartCheck implements Check, AutoCloseable {
                 continue;
             }
             String name = running.core().name();
+            // A start outlives a key service that cannot unwrap the keyring.
+            String outcome =
+                    trial.getKey().equals(ENCRYPTION) ? "would fail, or could not read encrypted values" : "would fail";
             found.accept(ProblemCode.START_FILE_INVALID
-                    .of("The next start of " + name + " would fail: " + error)
+                    .of("The next start of " + name + " " + outcome + ": " + error)
                     .about(name + " " + trial.getKey()));
             if (trial.getValue().equals(plugins)) {
                 // The remaining checks load the plug-ins too.

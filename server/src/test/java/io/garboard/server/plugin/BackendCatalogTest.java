@@ -14,6 +14,7 @@ import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.Map;
 import java.util.jar.JarOutputStream;
@@ -60,6 +61,21 @@ class BackendCatalogTest {
                 .isSameAs(StateMachineStorageProvider.class);
         assertThatThrownBy(() -> loader.loadClass(BackendCatalog.class.getName()))
                 .isInstanceOf(ClassNotFoundException.class);
+    }
+
+    @Test
+    void aPlugInKeepsItsClassLoaderUntilItsJarChanges() throws Exception {
+        Path plugins = Files.createDirectory(directory.resolve("plugins"));
+        pluginJar(plugins.resolve("third.jar"), "third");
+        ClassLoader first =
+                BackendCatalog.load(plugins).find("third").getClass().getClassLoader();
+        pluginJar(plugins.resolve("other.jar"), "other");
+        assertThat(BackendCatalog.load(plugins).find("third").getClass().getClassLoader())
+                .isSameAs(first);
+
+        pluginJar(directory.resolve("next.jar"), "fourth");
+        Files.move(directory.resolve("next.jar"), plugins.resolve("third.jar"), StandardCopyOption.REPLACE_EXISTING);
+        assertThat(BackendCatalog.load(plugins).names()).contains("fourth").doesNotContain("third");
     }
 
     @Test

@@ -19,6 +19,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -134,7 +135,10 @@ class NextStartCheckTest {
     @Test
     void anotherKeyServiceMustUnwrapTheKeyring() throws Exception {
         Files.writeString(file("encryption.yaml"), "keyService: " + keyService("other"));
-        assertThat(settledProblems()).singleElement().asString().contains("cannot be unwrapped");
+        assertThat(settledProblems())
+                .singleElement()
+                .asString()
+                .contains("could not read encrypted values", "cannot be unwrapped");
         Files.writeString(
                 file("encryption.yaml"),
                 "keyService: " + keyService("other") + "\npreviousKeyServices: [" + keyService("kek") + "]");
@@ -164,6 +168,26 @@ class NextStartCheckTest {
                         "client-transport-security: {cert-file: " + file("tls.crt") + ", key-file: " + file("tls.key")
                                 + "}"));
         assertThat(settledProblems()).singleElement().asString().contains("--cert-file");
+    }
+
+    @Test
+    void aFailureToLookAtTheFilesIsReportedUntilItEnds() {
+        AtomicBoolean isBroken = new AtomicBoolean();
+        FileTrial trial = new FileTrial(
+                () -> {
+                    if (isBroken.get()) {
+                        throw new IllegalStateException("cannot list");
+                    }
+                    return List.of();
+                },
+                () -> {});
+        isBroken.set(true);
+        trial.look();
+        assertThat(trial.error()).contains("cannot list");
+        isBroken.set(false);
+        trial.look();
+        trial.look();
+        assertThat(trial.error()).isEmpty();
     }
 
     @Test
