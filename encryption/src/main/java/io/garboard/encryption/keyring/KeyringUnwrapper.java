@@ -346,9 +346,13 @@ public final class KeyringUnwrapper implements UnwrappedKeyring.Source, AutoClos
         }
     }
 
-    /** Returns the first failure to unwrap a data key of the keyring, or an empty string. */
+    /** Returns the first failure to unwrap a data key that values may need, or an empty string. */
     private String verify(Keyring keyring) {
         for (Keyring.Epoch epoch : keyring.inUse()) {
+            if (epoch.number() > keyring.activeEpoch()) {
+                // No value needs a waiting epoch, and its activation has a trial of its own.
+                continue;
+            }
             try {
                 if (!tried.containsKey(epoch)) {
                     unwrap(keyring, epoch).wipe();

@@ -62,7 +62,7 @@ final class KeyringStatusReport {
         }
         if (keyring != null && keyring.newest().number() > keyring.activeEpoch()) {
             lines.add("epoch " + keyring.newest().number() + " waits: "
-                    + String.join(", ", PeerEncryptionPoll.obstaclesToActivation(keyring, members)));
+                    + String.join(", ", obstaclesToActivation(keyring, members)));
         }
         Keyring.Epoch old = keyring == null ? null : PeerEncryptionPoll.retirementCandidate(state, keyring);
         if (old != null) {
@@ -88,7 +88,8 @@ final class KeyringStatusReport {
             lines.add("WARNING: Do not restart this process: it has the data keys only in memory. Give the key service"
                     + " that key again. If it is lost, give all members or proxies a new KEK, and run rotate-kek here");
         } else if (!service.failure().isEmpty() && keyring != null && unwrapper.keyring() != null) {
-            lines.add("WARNING: Do not restart this process until the key service is repaired");
+            lines.add("WARNING: Do not restart this process until the key service is repaired. If its KEK is lost,"
+                    + " give all members or proxies a new KEK, and run rotate-kek here");
         }
         if (keyring != null && unwrapper.editor().hasPreviousServices()) {
             List<String> reasons = serviceChange.whyNeeded(keyring);
@@ -109,6 +110,14 @@ final class KeyringStatusReport {
         return failure.isEmpty() || state.getKeyring().isEmpty() || unwrapper.keyring() == null
                 ? ""
                 : "a restart could not unwrap the keyring: " + failure;
+    }
+
+    /** Only the leader knows the outcome of the trial that precedes an activation. */
+    private static List<String> obstaclesToActivation(Keyring keyring, List<MemberResponse> members) {
+        List<String> obstacles = PeerEncryptionPoll.obstaclesToActivation(keyring, members);
+        return obstacles.isEmpty()
+                ? List.of("the members must unwrap it once more; if this lasts, see the leader's log")
+                : obstacles;
     }
 
     private static List<String> obstaclesToPurge(EncryptionState state, List<MemberResponse> members) {
@@ -175,7 +184,7 @@ final class KeyringStatusReport {
         if (keyring != null) {
             write(json, keyring);
             if (keyring.newest().number() > keyring.activeEpoch()) {
-                json.putPOJO("activationBlockedBy", PeerEncryptionPoll.obstaclesToActivation(keyring, members));
+                json.putPOJO("activationBlockedBy", obstaclesToActivation(keyring, members));
             }
             if (PeerEncryptionPoll.retirementCandidate(state, keyring) != null) {
                 json.putPOJO("retirementBlockedBy", PeerEncryptionPoll.obstaclesToRetirement(state, members));

@@ -274,6 +274,11 @@ public final class MemberEncryption implements EncryptionRules.Source, AutoClose
                 : "the key service is unavailable; the keys in memory stay in use";
     }
 
+    /** Whether the last call to the key service failed. */
+    public boolean isKeyServiceFailing() {
+        return unwrapper != null && !unwrapper.isUnwrapping();
+    }
+
     /** Says why a restart would not get back the data keys that are in memory; empty if it would. */
     public String restartProblem() {
         return unwrapper == null

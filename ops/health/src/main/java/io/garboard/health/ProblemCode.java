@@ -85,7 +85,7 @@ public enum ProblemCode {
             Severity.URGENT,
             0,
             "encryption.md#troubleshooting",
-            "Repair the key service. Do not restart members meanwhile: they would lose the data keys in their memory."),
+            "Repair the key service. Do not restart members meanwhile: they would lose the data keys in their memory. If its KEK is lost, give all members a new KEK, and run garboard keyring rotate-kek on a member that has not restarted."),
     KEYS_ONLY_IN_MEMORY(
             Severity.URGENT,
             0,

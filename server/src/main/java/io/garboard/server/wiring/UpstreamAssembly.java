@@ -89,7 +89,7 @@ public final class UpstreamAssembly implements ProxyProcess.Assembly {
                     null,
                     null,
                     config.kubernetes());
-            shared.join(threads);
+            shared.join(threads, encryption.encryption()::isKeyServiceFailing);
             shared.awaitWritable(EncryptionClock.SYSTEM);
             proxy.start();
             return new RunningProxy(proxy, parts);

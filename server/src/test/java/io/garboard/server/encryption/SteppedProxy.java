@@ -42,7 +42,7 @@ final class SteppedProxy implements MemberThreads {
         shared.listen(state -> run("keyring-unwrapper"));
         run("keyring-unwrapper");
         clients = shared.forClients(encryption.decorate(shared.guarded(prefixes)));
-        shared.join(this);
+        shared.join(this, () -> false);
     }
 
     void step() {

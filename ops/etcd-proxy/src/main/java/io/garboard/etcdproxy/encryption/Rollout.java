@@ -6,6 +6,7 @@ import io.garboard.etcdproxy.encryption.ProxyRegister.Register;
 import io.garboard.etcdproxy.encryption.ProxyRegister.Registered;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -15,9 +16,9 @@ import org.slf4j.LoggerFactory;
  * Tracks prefixes that are configured but not yet encrypted. While a proxy with another configuration is registered,
  * writes under them are stored in plaintext: rejecting them would turn a rolling restart into an outage.
  *
- * <p>That ends before the last proxy serves with the new configuration. It opens its ports once encryption has begun,
- * or after {@link #START_NANOS}, by when its predecessor's registration and the grace period have both run out.
- * Thread-safe.
+ * <p>That ends a grace period after the last such proxy has left, or at once if the key service is failing. A proxy that
+ * replaces it opens its ports once encryption has begun, or after {@link #START_NANOS}, by when its predecessor's
+ * registration and the grace period have both run out. Thread-safe.
  */
 final class Rollout {
     private static final Logger LOG = LoggerFactory.getLogger(Rollout.class);
@@ -35,6 +36,7 @@ final class Rollout {
     private final Supplier<PeerEncryptionResponse> ownStatus;
     private final LongSupplier nanoClock;
     private volatile long otherSeenNanos;
+    private volatile BooleanSupplier isKeyServiceFailing = () -> false;
 
     Rollout(SharedStateKey shared, Supplier<PeerEncryptionResponse> ownStatus, LongSupplier nanoClock) {
         this.shared = shared;
@@ -70,12 +72,19 @@ final class Rollout {
                 .containsAll(ownStatus.get().getPrefixesList());
     }
 
+    void watchKeyService(BooleanSupplier isFailing) {
+        isKeyServiceFailing = isFailing;
+    }
+
     void detect(Register all) {
         if (hasPendingPrefixes() && all.proxies().stream().anyMatch(this::hasOtherConfig)) {
             if (!isInProgress()) {
                 LOG.warn("new prefixes are stored in clear until all proxies have the same encryption configuration");
             }
             otherSeenNanos = nanoClock.getAsLong();
+        } else if (isKeyServiceFailing.getAsBoolean()) {
+            // The grace period is for encryption to begin, which it cannot now.
+            otherSeenNanos = nanoClock.getAsLong() - GRACE_NANOS;
         }
     }
 

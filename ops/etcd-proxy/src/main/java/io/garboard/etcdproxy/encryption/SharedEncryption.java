@@ -18,6 +18,7 @@ import io.garboard.encryption.member.MemberEncryption;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -77,7 +78,8 @@ public final class SharedEncryption implements EncryptionService, AutoCloseable 
     }
 
     /** Starts maintaining this proxy's {@link Registration}. Call after {@link #describe}, before serving clients. */
-    public void join(MemberThreads threads) throws IOException {
+    public void join(MemberThreads threads, BooleanSupplier isKeyServiceFailing) throws IOException {
+        rollout.watchKeyService(isKeyServiceFailing);
         registration.renew(ownStatus());
         poller = threads.poll("garboard-proxies", this::refresh);
     }

@@ -363,7 +363,7 @@ final class KeyOperator {
         String warnings = machine.warnings();
         world.require(
                 Promise.WARNING_AND_RESCUE,
-                warnings.contains("rotate-kek"),
+                machine.couldUnwrapNow(site.needed()) || warnings.contains("rotate-kek"),
                 () -> machine + " prints no rescue: " + warnings);
         String refusal = command(machine, true);
         world.require(Promise.WARNING_AND_RESCUE, refusal.isEmpty(), () -> "the rescue failed: " + refusal);

@@ -86,6 +86,103 @@ class KeySimulationTest {
     }
 
     @Test
+    void noPlaintextFollowsAScaleDownWhileTheKeyServiceIsAway() throws Exception {
+        Site site = halfRolledOut(true);
+        Clients clients = new Clients(site);
+        assertThat(storedOfSix(clients, site)).isEqualTo(6);
+        site.machines.get(1).stop(false);
+        site.world.sleep(500);
+        clients.expectEncrypted(List.of("/a/"));
+        assertThat(storedOfSix(clients, site)).as("%s", Promise.NO_PLAINTEXT).isEqualTo(3);
+        site.world.sleep(10_000);
+
+        clients.expectEncrypted(List.of());
+        site.machines.get(1).start();
+        site.world.sleep(1_000);
+        assertThat(storedOfSix(clients, site)).as("the old proxy is back").isEqualTo(6);
+    }
+
+    @Test
+    void anOldProxyMayRestartDuringARollout() throws Exception {
+        Site site = halfRolledOut(false);
+        Clients clients = new Clients(site);
+        site.machines.get(1).stop(false);
+        for (int i = 0; i < 30; i++) {
+            if (i == 10) {
+                site.machines.get(1).start();
+            }
+            site.world.sleep(300);
+            assertThat(storedOfSix(clients, site)).isEqualTo(6);
+        }
+    }
+
+    /** Returns two running proxies, of which only the first has an encryption config. */
+    private static Site halfRolledOut(boolean isKeyServiceAway) throws Exception {
+        Site site = new Site(new World(1), 2, 1 << 20);
+        Machine updated = site.machines.get(0);
+        updated.current = new Keks("remote", "k1");
+        updated.current.away = isKeyServiceAway;
+        updated.prefixes = List.of("/a/");
+        site.machines.get(1).current = updated.current;
+        site.machines.get(1).start();
+        updated.start();
+        return site;
+    }
+
+    private static int storedOfSix(Clients clients, Site site) {
+        int before = clients.writes.size();
+        clients.writeAll(site.machines.get(0));
+        return clients.writes.size() - before;
+    }
+
+    @Test
+    void aWaitingEpochHasAReasonAndRaisesNoAlarm() throws Exception {
+        World world = new World(1);
+        Site site = new Site(world, 3, 0);
+        for (Machine member : site.machines) {
+            member.isOlder = false;
+            member.current = new Keks("file", "k1");
+            member.prefixes = List.of("/a/");
+            member.start();
+        }
+        world.sleep(5_000);
+        Machine first = site.machines.get(0);
+        Machine second = site.machines.get(1);
+        first.current.keys.add("k2");
+        second.current.keys.add("k2");
+        first.admin().rotateDek();
+        world.sleep(70_000);
+        assertThat(first.keyringStatus()).contains("epoch 2 waits: m3 has not unwrapped it");
+        assertThat(site.machines).map(Machine::warnings).containsOnly("");
+
+        second.current.keys.remove("k2");
+        site.machines.get(2).current.keys.add("k2");
+        world.sleep(30_000);
+        assertThat(first.keyringStatus()).containsPattern("epoch 2 waits: .*the leader's log");
+
+        second.stop();
+        second.start();
+        world.sleep(2_000);
+        assertThat(second.holds(site.needed())).as("a restart loses nothing").isTrue();
+    }
+
+    @Test
+    void aDisabledKekIsReportedWithItsRescue() throws Exception {
+        for (int size : List.of(1, 2)) {
+            Site site = new Site(new World(2), size, 1 << 20);
+            Machine machine = site.machines.get(0);
+            machine.current = new Keks("remote", "k1");
+            machine.prefixes = List.of("/a/");
+            machine.start();
+            site.world.sleep(5_000);
+            machine.current.disabled.add("k1");
+            site.world.await(Promise.WARNING_AND_RESCUE, 70, "a warning", () -> !machine.warnings()
+                    .isEmpty());
+            assertThat(machine.warnings()).contains("Do not restart", "rotate-kek");
+        }
+    }
+
+    @Test
     void turningEncryptionOffAndOnDisturbsNoClient() {
         repeat(Incident.TURN_OFF, 2, 4);
     }

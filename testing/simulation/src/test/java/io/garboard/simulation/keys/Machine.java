@@ -83,7 +83,7 @@ final class Machine {
             shared = new SharedEncryption(connection.member(), name, world::nanoTime);
             shared.listen(site::changed);
             encryption = MemberEncryption.start(shared, settings, unwrapper, tasks, world);
-            shared.join(tasks);
+            shared.join(tasks, encryption::isKeyServiceFailing);
             shared.awaitWritable(world);
             clients = shared.forClients(encryption.decorate(shared.guarded(prefixes == null ? List.of() : prefixes)));
         } else {
@@ -101,10 +101,12 @@ final class Machine {
     }
 
     void stop() {
-        if (!isRunning()) {
-            return;
+        if (isRunning()) {
+            stop(world.oneIn(3));
         }
-        boolean isKilled = world.oneIn(3);
+    }
+
+    void stop(boolean isKilled) {
         world.log(name + (isKilled ? " is killed" : " stops"));
         if (shared != null && !isKilled) {
             shared.close();

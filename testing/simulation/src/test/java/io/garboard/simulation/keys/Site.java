@@ -152,7 +152,7 @@ final class Site {
     private void checkWarnings() {
         store.catchUp();
         for (Machine machine : machines) {
-            if (!machine.isConfigured() || machine.couldUnwrapNow(inUse())) {
+            if (!machine.isConfigured() || machine.couldUnwrapNow(needed())) {
                 secondsLockedOut.remove(machine);
             } else if (secondsLockedOut.merge(machine, 1, Integer::sum) >= WARNING_SECONDS) {
                 String warnings = machine.warnings();
