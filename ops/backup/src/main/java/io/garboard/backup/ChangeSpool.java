@@ -28,8 +28,11 @@ final class ChangeSpool {
 
     static final long NO_POSITION = -1;
 
-    /** The free space that waiting files leave to the member: two WAL segments, and a commit of the backend. */
-    private static final long RESERVE_BYTES = 192L << 20;
+    /** The free space that waiting files leave to the member: a WAL segment, and a commit of the backend. */
+    private static final long RESERVE_BYTES = 80L << 20;
+
+    /** The reserve while uploads fail, when the files may wait for long. It has room for a second WAL segment. */
+    private static final long FAILING_RESERVE_BYTES = 192L << 20;
 
     /** Waiting files that take less than this fraction of the free space stay, since deleting them would not help. */
     private static final int NEGLIGIBLE_SHARE = 16;
@@ -54,6 +57,9 @@ final class ChangeSpool {
 
     /** When {@link #yieldSpace} first saw files in the queue since it was last empty. */
     private @Nullable Instant waitingSince;
+
+    /** Whether the last upload of a file in the queue failed. */
+    private boolean isFailing;
 
     private @Nullable Position position;
 
@@ -152,7 +158,7 @@ final class ChangeSpool {
             return;
         }
         long free = freeBytes();
-        if (free < RESERVE_BYTES && waitingBytes > free / NEGLIGIBLE_SHARE) {
+        if (free < (isFailing ? FAILING_RESERVE_BYTES : RESERVE_BYTES) && waitingBytes > free / NEGLIGIBLE_SHARE) {
             discardAfterGap("they wait for the store, and only " + (free >> 20) + " MiB are free in " + directory);
         }
     }
@@ -230,6 +236,7 @@ final class ChangeSpool {
         waiting.clear();
         laterParents.clear();
         waitingBytes = 0;
+        isFailing = false;
     }
 
     private static void delete(Path file) {
@@ -270,9 +277,16 @@ final class ChangeSpool {
         return waiting.peekFirst();
     }
 
+    /** Records a failed upload. Returns false if the file has been discarded meanwhile. */
+    synchronized boolean markFailed(QueuedFile changes) {
+        isFailing = changes.equals(waiting.peekFirst());
+        return isFailing;
+    }
+
     /** Removes an uploaded file from the queue and the local disk, and records it as saved. */
     synchronized void markUploaded(QueuedFile changes) {
         if (waiting.remove(changes)) {
+            isFailing = false;
             waitingBytes -= changes.sizeBytes();
             delete(changes.path());
             Objects.requireNonNull(timeline).saved().add(changes.file(), changes.asOf(), changes.sizeBytes());

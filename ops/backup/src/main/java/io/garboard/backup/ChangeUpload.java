@@ -27,7 +27,7 @@ final class ChangeUpload {
             try {
                 Uploads.write(store, next.file().name(), target -> Files.copy(path, target));
             } catch (IOException e) {
-                if (next.equals(spool.first())) {
+                if (spool.markFailed(next)) {
                     throw e;
                 }
                 // The spool discarded and deleted this file during the upload.

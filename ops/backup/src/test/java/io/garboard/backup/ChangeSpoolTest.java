@@ -1,6 +1,7 @@
 package io.garboard.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.nio.file.Path;
 import java.time.Duration;
@@ -76,6 +77,42 @@ class ChangeSpoolTest {
 
         assertThat(spool.gaps()).isZero();
         assertThat(spool.waitingBytes()).isPositive();
+    }
+
+    private void failUpload() {
+        MemoryStore store = new MemoryStore();
+        store.down = true;
+        assertThatThrownBy(new ChangeUpload(spool, store)::step).hasMessageContaining("down");
+    }
+
+    @Test
+    void aSlowStoreKeepsItsFilesWhereAFailingOneDoesNot() throws Exception {
+        freeBytes.set(100L << 20);
+        write(1000);
+        write(7 << 20);
+        failUpload();
+        spool.markUploaded(spool.first());
+        stepAfter(1);
+        stepAfter(120);
+        assertThat(spool.gaps()).isZero();
+
+        failUpload();
+        stepAfter(1);
+
+        assertThat(spool.gaps()).isOne();
+    }
+
+    @Test
+    void aStoreThatFallsBehindDoesNotFillTheVolume() throws Exception {
+        for (int i = 0; i < 6; i++) {
+            write(1 << 20);
+            write(1 << 20);
+            spool.markUploaded(spool.first());
+        }
+        freeBytes.set(70L << 20);
+        stepAfter(1);
+
+        assertThat(spool.gaps()).isOne();
     }
 
     @Test
