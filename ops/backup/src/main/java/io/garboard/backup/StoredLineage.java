@@ -1,6 +1,7 @@
 package io.garboard.backup;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -21,6 +22,9 @@ import java.util.stream.IntStream;
  * @param files sorted by Raft index
  */
 public record StoredLineage(String timeline, List<BackupFile> files, List<Proof> proofs) {
+    /** How long after its last change file a branch of a forked timeline may still have saved a full backup. */
+    private static final Duration BRANCH_END_MARGIN = Duration.ofMinutes(5);
+
     /** Returns the newest file. The lineage must not be empty. */
     public BackupFile last() {
         return end(files);
@@ -140,7 +144,23 @@ public record StoredLineage(String timeline, List<BackupFile> files, List<Proof>
                 // A full backup is whole, whichever branch it belongs to.
                 .filter(file -> chain.size() > 1)
                 .filter(file -> !parents.add(Map.entry(file.timeline(), file.afterIndex())))
+                .filter(file -> !hasOneBranchAt(file.timeline(), chain.get(0)))
                 .findFirst();
+    }
+
+    /**
+     * Whether a timeline's change files overlap only well before a full backup. One that comes just after the end of a
+     * branch may belong to that branch, and the other one must not continue it.
+     */
+    private boolean hasOneBranchAt(String forked, BackupFile full) {
+        List<BackupFile> changes =
+                only(file -> !file.isFull() && file.timeline().equals(forked)).files();
+        return IntStream.range(1, changes.size())
+                .filter(i -> changes.get(i).afterIndex() < changes.get(i - 1).index())
+                .mapToObj(i -> changes.get(i - 1))
+                .allMatch(file -> file.index() < full.index()
+                        && file.revision() < full.revision()
+                        && file.time().plus(BRANCH_END_MARGIN).isBefore(full.time()));
     }
 
     /** Throws if a chain may mix the files of two branches of one timeline. */

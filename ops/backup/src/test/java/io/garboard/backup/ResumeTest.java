@@ -163,6 +163,46 @@ class ResumeTest {
                 .noneMatch(line -> line.startsWith("new"));
     }
 
+    /** Adds a series from revision 20 to 40 to the store, as if the writer had saved it and not noticed the revert. */
+    private void addLostSeries(boolean endsWithFull) throws Exception {
+        MemoryStore future = new MemoryStore();
+        SteppedWriter original = new SteppedWriter(directory, future);
+        original.save(10);
+        original.save(20);
+        original.save(25, "lost");
+        original.save(40, "lost");
+        if (endsWithFull) {
+            original.backUpNow(45);
+        }
+        store.files.putAll(future.files);
+    }
+
+    @Test
+    void aForkLongBeforeTheNewestFullBackupIsIgnored() throws Exception {
+        SteppedWriter writer = new SteppedWriter(directory, store);
+        for (int revision : List.of(10, 20, 30, 50)) {
+            writer.save(revision);
+        }
+        writer.pass(Duration.ofHours(1));
+        writer.backUpNow(60);
+        writer.save(70);
+        addLostSeries(false);
+
+        assertThat(writer.read(writer.plan(NEWEST))).isEqualTo(writer.member.lines);
+        assertThatThrownBy(() -> writer.plan(new RestoreTarget.AtRevision(50))).hasMessageContaining("two series");
+    }
+
+    @Test
+    void aFullBackupAtTheEndOfOneSeriesIsNotContinuedByTheOther() throws Exception {
+        SteppedWriter writer = new SteppedWriter(directory, store);
+        for (int revision : List.of(10, 20, 30, 70)) {
+            writer.save(revision, revision > 20 ? "new" : "a");
+        }
+        addLostSeries(true);
+
+        assertThatThrownBy(() -> writer.plan(NEWEST)).hasMessageContaining("two series");
+    }
+
     @Test
     void twoSeriesOfOneTimelineAreNeverMixed() throws Exception {
         SteppedWriter writer = reverted(Duration.ofSeconds(10));
