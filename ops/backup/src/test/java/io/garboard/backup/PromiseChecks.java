@@ -45,12 +45,12 @@ record PromiseChecks(PromiseRun run) {
         List<String> warnings = new ArrayList<>(plan.warnings());
         plan.shortfall().ifPresent(warnings::add);
         Restored restored = new Restored(plan, lines, warnings);
-        checkRestored(restored, target, timeline);
+        checkRestored(restored, settings, target, timeline);
         run.count("restores");
         return restored;
     }
 
-    private void checkRestored(Restored restored, RestoreTarget target, String timeline) {
+    private void checkRestored(Restored restored, PromiseSettings settings, RestoreTarget target, String timeline) {
         BackupFile end = restored.plan().end();
         PromiseLineage source = run.owner(end.timeline());
         long revision = target instanceof RestoreTarget.AtRevision at ? at.revision() : end.revision();
@@ -66,9 +66,12 @@ record PromiseChecks(PromiseRun run) {
                     && (writer == source ? file.revision() > revision : isLater && timeline.isEmpty());
             // A lineage that a restore could not see stays current, so it can be chosen without a warning.
             if (isPassedOver || (isLater && !run.hasSwitchedEncryption())) {
+                String cause = saved.keyId().isEmpty() == settings.encrypts()
+                        ? "keyService"
+                        : isLater ? "was replaced by" : "that chain ends at";
                 assertThat(restored.warnings())
                         .as("%s: %s gives %s, although there is %s", RESTORE, target, end.name(), saved.name())
-                        .isNotEmpty();
+                        .anyMatch(warning -> warning.contains(cause));
                 run.count(isLater ? "replaced lineages" : "newer files left out");
                 return;
             }
@@ -166,7 +169,13 @@ record PromiseChecks(PromiseRun run) {
                 assertThat(lineage.member.compacted)
                         .as("%s: revision %s is missing, and not compacted", GAPS, revision + 1)
                         .isGreaterThan(revision);
-                assertThat(run.gaps())
+                // It must be counted by the time that change files go on after it.
+                long counted = saved.stream()
+                        .filter(file -> !file.isFull() && file.revision() > revision)
+                        .mapToLong(run.gapsWhenSaved::get)
+                        .min()
+                        .orElse(run.gaps());
+                assertThat(counted)
                         .as("%s: revision %s is missing", GAPS, revision + 1)
                         .isGreaterThan(next.gaps());
                 run.count("gaps");

@@ -34,6 +34,7 @@ final class PromiseRun {
     final SplittableRandom random;
     final PromiseStore store;
     final List<PromiseLineage> lineages = new ArrayList<>();
+    final Map<BackupFile, Long> gapsWhenSaved = new HashMap<>();
     Instant now = START;
 
     private final Path directory;
@@ -111,6 +112,7 @@ final class PromiseRun {
     private void step(BackupLoop.Step step) throws InterruptedException {
         now = now.plusSeconds(1);
         List<Saved> before = store.present();
+        int firstNew = store.history.size();
         try {
             step.run();
         } catch (IOException e) {
@@ -120,6 +122,7 @@ final class PromiseRun {
                 .map(Timeline::id)
                 .filter(id -> !current().timelines.contains(id))
                 .ifPresent(current().timelines::add);
+        store.history.subList(firstNew, store.history.size()).forEach(saved -> gapsWhenSaved.put(saved.file(), gaps()));
         checks.checkDeletions(before);
     }
 
