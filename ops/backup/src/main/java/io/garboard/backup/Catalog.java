@@ -162,12 +162,12 @@ public record Catalog(List<BackupFile> files, List<Proof> proofs, List<TimelineL
                 files, proofs, Stream.concat(links.stream(), Stream.of(link)).toList(), hidden);
     }
 
-    /** Returns the hidden backups that are newer than this file. */
+    /** Returns the hidden backups that may be newer than this file. */
     public HiddenBackups hiddenAfter(BackupFile file) {
         return hidden.after(file, links);
     }
 
-    /** Returns the hidden backups that are newer than every readable one. */
+    /** Returns the hidden backups that may be newer than every readable one. */
     public HiddenBackups hiddenAfterAll() {
         return heads().stream()
                 .findFirst()

@@ -23,6 +23,9 @@ final class Fallbacks implements Retention.Reliance {
     /** After this many failed downloads no more are tried, since each may take until its timeout. */
     private static final int OUTAGES_MAX = 3;
 
+    /** The most unchecked backups to keep for one purpose, so that a store that allows no downloads stays bounded. */
+    private static final int UNKNOWN_MAX = 3;
+
     private enum State {
         INTACT,
         LOST,
@@ -37,7 +40,7 @@ final class Fallbacks implements Retention.Reliance {
         this.store = store;
     }
 
-    /** Returns the first intact candidate, and those before it that an outage keeps from being read. */
+    /** Returns the first intact candidate, and a few before it that an outage keeps from being read. */
     @Override
     public List<BackupFile> choose(List<BackupFile> candidates) {
         List<BackupFile> needed = new ArrayList<>();
@@ -46,7 +49,7 @@ final class Fallbacks implements Retention.Reliance {
             if (state != State.LOST) {
                 needed.add(candidate);
             }
-            if (state == State.INTACT) {
+            if (state == State.INTACT || needed.size() == UNKNOWN_MAX) {
                 break;
             }
         }

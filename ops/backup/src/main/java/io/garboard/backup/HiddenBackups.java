@@ -43,7 +43,11 @@ public record HiddenBackups(boolean areEncrypted, List<BackupFile> files, List<T
         }
     }
 
-    /** Returns those that are newer than a readable file. Links decide that, and times only where no link does. */
+    /**
+     * Returns those that may be newer than a readable file. Encrypted ones are, unless a link shows otherwise: a drill or
+     * an emptied member may have saved the unencrypted file. For unencrypted ones, times and revisions count too,
+     * because earlier releases let the link to them expire.
+     */
     HiddenBackups after(BackupFile readable, List<TimelineLink> readableLinks) {
         List<TimelineLink> all =
                 Stream.concat(links.stream(), readableLinks.stream()).toList();
@@ -52,7 +56,9 @@ public record HiddenBackups(boolean areEncrypted, List<BackupFile> files, List<T
                 areEncrypted,
                 files.stream()
                         .filter(file -> !earlier.includes(file))
-                        .filter(file -> !file.time().isBefore(readable.time())
+                        .filter(file -> areEncrypted
+                                || file.revision() > readable.revision()
+                                || !file.time().isBefore(readable.time())
                                 || Ancestry.of(file.timeline(), all).includes(readable))
                         .toList(),
                 links);

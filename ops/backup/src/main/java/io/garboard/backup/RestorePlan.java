@@ -105,7 +105,7 @@ public record RestorePlan(
     private RestorePlan warnOfHidden(Catalog catalog) {
         return catalog.hiddenAfter(end())
                 .describe()
-                .map(text -> warning("the store has a later state, which is left out: " + text))
+                .map(text -> warning("the store may have a later state, which is left out: " + text))
                 .orElse(this);
     }
 

@@ -58,7 +58,14 @@ public record Retention(Duration all, Duration daily, Duration weekly, Duration 
         }
         windowed.forEach(lineage -> kept.addAll(window(lineage, now)));
         List<List<BackupFile>> periods = periods(lineages, now);
-        periods.forEach(period -> kept.add(period.get(0)));
+        for (List<BackupFile> period : periods) {
+            kept.add(period.get(0));
+            // Without a proof, the first one may have failed its self-test, which reading it would not show.
+            period.stream()
+                    .filter(full -> catalog.proofs().stream().anyMatch(proof -> proof.isOf(full)))
+                    .findFirst()
+                    .ifPresent(kept::add);
+        }
 
         // Reading a backup is expensive, so rely on the first choice where nothing that could replace it expires.
         Predicate<BackupFile> expires = file -> ancestry.includes(file) && !kept.contains(file);
@@ -93,8 +100,10 @@ public record Retention(Duration all, Duration daily, Duration weekly, Duration 
             }
         }
         // Delete links last. Without them, the files left by an interrupted run would look like another lineage.
+        // Only a link shows that hidden backups were replaced, so those keep their links too.
         Set<String> stored = Stream.concat(
-                        left.files().stream().map(BackupFile::timeline),
+                        Stream.concat(left.files().stream(), store.hidden().files().stream())
+                                .map(BackupFile::timeline),
                         keyrings.stream().map(Proof::timeline))
                 .collect(Collectors.toSet());
         for (TimelineLink link : store.links()) {

@@ -66,6 +66,42 @@ class ExpiryTest {
         assertThat(store.files).containsKey(first.name()).doesNotContainKeys(second.name(), sixth.name());
     }
 
+    /** An untested file that reads well cannot be told from one that failed its self-test. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aDayWhoseFirstBackupIsUnprovenKeepsAProvenOne(boolean isArchived) throws Exception {
+        SteppedWriter writer = new SteppedWriter(directory, store, "keep: 15m");
+        BackupFile first = writer.backUpNow(1);
+        if (isArchived) {
+            damage(first);
+            store.archived.add(first.name());
+        }
+        BackupFile untested = writer.backUpNow(2);
+        BackupFile proven = writer.backUpNow(3);
+        prove(proven);
+        List<BackupFile> later = age(writer, 10, 20);
+        prove(later.get(1));
+        age(writer, 30, 80);
+
+        assertThat(store.files).containsKeys(first.name(), proven.name()).doesNotContainKey(untested.name());
+    }
+
+    private void prove(BackupFile full) {
+        Proof proof = new Proof(full.time(), full.revision(), full.time(), full.label(), full.timeline(), full.index());
+        store.files.put(proof.name(), new byte[0]);
+    }
+
+    @Test
+    void aStoreThatAllowsNoDownloadsDoesNotGrowWithoutEnd() throws Exception {
+        store.refusesDownloads = true;
+        SteppedWriter writer = new SteppedWriter(directory, store, "keep: 15m");
+        age(writer, 10, 150);
+        int files = store.files.size();
+        age(writer, 160, 300);
+
+        assertThat(store.files).hasSize(files);
+    }
+
     @Test
     void theChainBeforeADamagedStartOfTheWindowStays() throws Exception {
         SteppedWriter writer = new SteppedWriter(directory, store, "keep: 15m", "keepDaily: 0s");
@@ -99,7 +135,7 @@ class ExpiryTest {
     }
 
     @Test
-    void anOutageKeepsEveryCandidateAndIsNotWaitedForEachTime() throws Exception {
+    void anOutageKeepsThreeCandidatesAndIsNotWaitedForEachTime() throws Exception {
         SteppedWriter writer = new SteppedWriter(directory, store);
         List<BackupFile> fulls = age(writer, 10, 100);
         store.down = true;
@@ -107,7 +143,7 @@ class ExpiryTest {
         assertThat(fallbacks.choose(fulls.subList(0, 3))).hasSize(3);
         long requests = store.requests;
 
-        assertThat(fallbacks.choose(fulls)).isEqualTo(fulls);
+        assertThat(fallbacks.choose(fulls.subList(3, 10))).isEqualTo(fulls.subList(3, 6));
         assertThat(store.requests).isEqualTo(requests);
     }
 

@@ -18,6 +18,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Backups across a change of {@code keyService}, or a rotation of its key. */
@@ -77,13 +78,47 @@ class KeyChangeTest {
     }
 
     @Test
-    void timesDecideOnceTheLinkHasExpired() throws Exception {
-        SteppedWriter writer = switched(true, Duration.ZERO);
+    void withoutALinkOnlyOlderUnencryptedBackupsArePassedOver() throws Exception {
+        SteppedWriter writer = switched(false, Duration.ZERO);
         assertThat(plain.files.keySet().removeIf(name -> name.contains("_continues-")))
                 .isTrue();
         assertThat(writer.plan(NEWEST).warnings()).isEmpty();
-        writer.store = open(true);
+        writer.store = open(false);
         assertThat(writer.plan(NEWEST).warnings()).hasSize(1);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, 1", "true, 50", "false, 1"})
+    void anUnrelatedLaterLineageDoesNotReplaceUnreadableBackups(boolean encrypted, long revision) throws Exception {
+        SteppedWriter real = new SteppedWriter(directory, open(encrypted));
+        real.save(10);
+        SteppedWriter drill = new SteppedWriter(directory, open(!encrypted));
+        drill.now = real.now.plusSeconds(3600);
+        drill.ids = real.ids;
+        drill.restart();
+        drill.save(revision);
+
+        assertThat(Catalog.outline(drill.store).hiddenAfterAll().describe())
+                .hasValueSatisfying(text -> assertThat(text).contains("revision 10"));
+        assertThat(drill.plan(NEWEST).warnings()).singleElement().asString().contains("revision 10");
+    }
+
+    @Test
+    void theLinksToUnreadableBackupsDoNotExpire() throws Exception {
+        SteppedWriter writer = switched(true, Duration.ZERO);
+        String second = writer.timeline();
+        writer.restart();
+        for (int revision = 30; revision <= 65; revision++) {
+            writer.pass(Duration.ofDays(1));
+            writer.backUpNow(revision);
+        }
+
+        assertThat(Catalog.read(plain).files())
+                .noneMatch(file -> file.timeline().equals(second));
+        assertThat(plain.files.keySet())
+                .filteredOn(name -> name.contains("_continues-"))
+                .hasSize(2);
+        assertThat(Catalog.outline(plain).hiddenAfterAll().describe()).isEmpty();
     }
 
     @ParameterizedTest
@@ -138,7 +173,7 @@ class KeyChangeTest {
     void theManualsHandmadeLinkWorksInAnEncryptedStore() throws Exception {
         SteppedWriter writer = new SteppedWriter(directory, open(true));
         writer.save(10);
-        String parent = writer.timeline();
+        BackupFile parent = writer.backUpNow(13);
         writer.restart();
         writer.save(20);
         plain.files.keySet().removeIf(name -> name.contains("_continues-"));
@@ -147,19 +182,23 @@ class KeyChangeTest {
         assertThatThrownBy(() -> NEWEST.plan(Catalog.read(writer.store).find(writer.timeline())))
                 .hasMessageContainingAll(orphan.name(), "or the link");
 
-        Matcher recipe = Pattern.compile("If only the link is lost.*`(TIME_tl-ID_[^`]*\\.aes)`")
+        Matcher recipe = Pattern.compile("If only the link is lost.*`(TIME_tl-ID_[^`]*\\.aes)`.*")
                 .matcher(Files.readString(Path.of("../../docs/backup-restore.md")));
         assertThat(recipe.find())
                 .as("the manual gives the name for an encrypted store")
                 .isTrue();
+        long index = recipe.group().contains("N is the last index in the name of its last file")
+                ? parent.index()
+                : orphan.afterIndex();
         plain.files.put(
                 recipe.group(1)
-                        .replace("_iN", "_i" + orphan.afterIndex())
-                        .replace("PARENT", parent)
+                        .replace("_iN", "_i" + index)
+                        .replace("PARENT", parent.timeline())
                         .replace("ID", orphan.timeline())
                         .replace("TIME", BackupFile.text(orphan.time())),
                 new byte[0]);
 
+        assertThat(Catalog.read(writer.store).heads()).hasSize(1);
         assertThat(writer.read(writer.plan(NEWEST))).isEqualTo(writer.member.lines);
     }
 }

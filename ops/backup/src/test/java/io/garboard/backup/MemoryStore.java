@@ -24,6 +24,8 @@ final class MemoryStore implements BackupStore {
     /** Whether it lists nothing. */
     boolean hidesFiles;
 
+    boolean refusesDownloads;
+
     final Set<String> archived = new HashSet<>();
 
     int pageFiles = 1000;
@@ -79,6 +81,9 @@ final class MemoryStore implements BackupStore {
     @Override
     public InputStream open(String name) throws IOException {
         check();
+        if (refusesDownloads) {
+            throw new IOException("the store denies access");
+        }
         return new ByteArrayInputStream(content(name));
     }
 

@@ -311,7 +311,7 @@ public final class StoreBackups implements Backups {
                 : plan.target() instanceof RestoreTarget.Newest && isAnyLineage;
         Optional<String> description = later.describe();
         if (isWanted && description.isPresent()) {
-            throw new IOException("the store has a later state: " + description.get());
+            throw new IOException("the store may have a later state: " + description.get());
         }
     }
 }

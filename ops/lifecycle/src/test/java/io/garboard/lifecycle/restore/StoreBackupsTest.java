@@ -6,6 +6,7 @@ import io.garboard.backup.BackupConfig;
 import io.garboard.backup.BackupFile;
 import io.garboard.backup.BackupProviders;
 import io.garboard.backup.DirectoryStoreProvider;
+import io.garboard.backup.TimelineLink;
 import io.garboard.core.command.EncryptionState;
 import io.garboard.core.datadir.BackendOpener;
 import io.garboard.core.datadir.DataDir;
@@ -94,6 +95,11 @@ class StoreBackupsTest {
         addFull(directory, 10, wasEncrypted);
         assertThat(on(open(directory, !wasEncrypted)).list(null).lineages()).isEqualTo(Backups.Lineages.UNKNOWN);
         addFull(directory, 20, !wasEncrypted);
+        if (wasEncrypted) {
+            // Without a link, the unencrypted backup may be a drill's.
+            assertThat(on(open(directory, false)).list(null).detail()).contains("revision 10", "keyService");
+            new TimelineLink(START, "a".repeat(16), true, "e".repeat(16), 10).writeTo(open(directory, false));
+        }
 
         Backups.Listing earlier = on(open(directory, wasEncrypted)).list(null);
         Backups.Listing current = on(open(directory, !wasEncrypted)).list(null);
