@@ -86,16 +86,13 @@ final class SqliteStorage implements StateMachineStorage {
         }
     }
 
-    /** Follows a commit, so it throws only CORRUPT. After other errors the pages stay in SQLite's WAL. */
+    /** Follows a commit, so it throws only if an fsync fails. After other errors the pages stay in SQLite's WAL. */
     private void checkpointIfDue() throws StorageException {
         try {
             writer().checkpointIfDue();
         } catch (StorageException e) {
             if (SqliteFailures.isFailedFsync(e)) {
                 throw failedFsync(database.file(), e);
-            }
-            if (e.kind() == StorageException.Kind.CORRUPT) {
-                throw e;
             }
         }
     }

@@ -26,7 +26,7 @@ final class Writer implements WriteBatch.Visitor {
     private static final int RESERVE_DIVISOR = 16;
 
     /**
-     * A checkpoint is due when this many pages (2 MiB) of SQLite's WAL wait for one. It fsyncs both files, and fsyncs of
+     * A checkpoint is due when SQLite's WAL has this many pages (2 MiB). It fsyncs both files, and fsyncs of
      * Raft's WAL wait behind it, so it is kept small.
      */
     private static final int CHECKPOINT_PAGES = 128;
@@ -168,12 +168,13 @@ final class Writer implements WriteBatch.Visitor {
         }
     }
 
-    /** Checkpoints SQLite's WAL if enough pages wait for that, as far as open views allow. Never waits for a view. */
+    /** Checkpoints SQLite's WAL if it is long enough, as far as open views allow. Never waits for a view. */
     void checkpointIfDue() throws StorageException {
         try {
             WalState wal = checkpoint("NOOP");
-            long waitingPages = wal.pages - wal.checkpointedPages;
-            if (waitingPages >= LATE_CHECKPOINT_PAGES || (waitingPages >= CHECKPOINT_PAGES && hasRoom())) {
+            // A partial checkpoint is repeated at each commit, since only a complete one lets SQLite reuse its WAL.
+            if (wal.checkpointedPages < wal.pages
+                    && (wal.pages >= LATE_CHECKPOINT_PAGES || (wal.pages >= CHECKPOINT_PAGES && hasRoom()))) {
                 checkpoint("PASSIVE");
             }
         } catch (SQLException e) {
