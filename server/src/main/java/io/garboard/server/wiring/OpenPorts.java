@@ -16,7 +16,11 @@ public final class OpenPorts {
 
     private OpenPorts() {}
 
-    /** @param hasUsers whether authentication is enabled */
+    /**
+     * Returns a problem for each open listener.
+     *
+     * @param hasUsers whether authentication is enabled
+     */
     public static List<Problem> of(ProxyFlags flags, boolean hasUsers) {
         List<Problem> found = new ArrayList<>();
         if (flags.demandsClientCertificates()) {

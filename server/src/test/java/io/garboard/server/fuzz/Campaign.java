@@ -25,7 +25,7 @@ public final class Campaign implements AutoCloseable {
         this.directory = directory;
     }
 
-    /** @param arguments the target's name, and a directory for the member */
+    /** Takes the target's name, and a directory for the member. */
     public static void fuzzerInitialize(String[] arguments) throws Exception {
         fuzzed = new Campaign(Target.valueOf(arguments[0]), Path.of(arguments[1]));
         // Most classes are instrumented in the first start, which must not count as time of fuzzing.

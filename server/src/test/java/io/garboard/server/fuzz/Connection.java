@@ -2,6 +2,7 @@ package io.garboard.server.fuzz;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import com.google.protobuf.ByteString;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -33,9 +34,9 @@ import java.util.Map;
 final class Connection implements AutoCloseable {
 
     /** @param headers with the trailers; empty if the server reset the stream or closed the connection first */
-    record Response(Map<String, String> headers, byte[] body) {
+    record Response(Map<String, String> headers, ByteString body) {
         String text() {
-            return headers + " " + new String(body, ISO_8859_1);
+            return headers + " " + body.toString(ISO_8859_1);
         }
     }
 
@@ -145,7 +146,7 @@ final class Connection implements AutoCloseable {
         } catch (EOFException | SocketException e) {
             isBroken = true;
         }
-        return new Response(headers, body.toByteArray());
+        return new Response(headers, ByteString.copyFrom(body.toByteArray()));
     }
 
     private boolean readFrame(Map<String, String> headers, ByteArrayOutputStream body) throws IOException {

@@ -262,7 +262,7 @@ final class FuzzedMember implements AutoCloseable {
             String status = response.headers().getOrDefault("grpc-status", "14");
             if (!status.equals("14") || attempt == 600) {
                 assertThat(status).as("%s: %s", method, response.text()).isEqualTo("0");
-                return ByteString.copyFrom(Arrays.copyOfRange(response.body(), 5, response.body().length));
+                return response.body().substring(5);
             }
             Thread.sleep(100);
         }

@@ -4,14 +4,18 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import io.garboard.server.fuzz.Connection.Response;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** Calls the JSON gateway and the console's API. */
@@ -48,6 +52,8 @@ final class JsonCalls {
             /maintenance/transfer-leadership=/MoveLeader /cluster/member/remove=/MemberRemove
             /cluster/member/promote=/MemberPromote
             """);
+
+    private static final Pattern CONTENT_LENGTH = Pattern.compile("content-length: (\\d+)");
 
     private JsonCalls() {}
 
@@ -116,13 +122,37 @@ final class JsonCalls {
         try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
             socket.setSoTimeout(Connection.PATIENCE_MILLIS);
             socket.getOutputStream().write(head.toString().getBytes(ISO_8859_1));
-            return new Response(Map.of(), socket.getInputStream().readAllBytes());
+            return new Response(Map.of(), readResponse(socket.getInputStream()));
         } catch (SocketTimeoutException e) {
             throw new AssertionError("a call does not end", e);
         } catch (SocketException e) {
             // The member has refused the request before reading all of it.
-            return new Response(Map.of(), new byte[0]);
+            return new Response(Map.of(), ByteString.EMPTY);
         }
+    }
+
+    /** Does not wait for the connection to close, which takes the member seconds. */
+    private static ByteString readResponse(InputStream in) throws IOException {
+        StringBuilder text = new StringBuilder();
+        byte[] buffer = new byte[1 << 16];
+        for (int count = in.read(buffer); count >= 0; count = isWhole(text) ? -1 : in.read(buffer)) {
+            text.append(new String(buffer, 0, count, ISO_8859_1));
+        }
+        return ByteString.copyFrom(text.toString(), ISO_8859_1);
+    }
+
+    private static boolean isWhole(StringBuilder response) {
+        int headEnd = response.indexOf("\r\n\r\n");
+        if (headEnd < 0) {
+            return false;
+        }
+        String head = response.substring(0, headEnd);
+        Matcher length = CONTENT_LENGTH.matcher(head);
+        if (length.find()) {
+            return response.length() >= headEnd + 4 + Integer.parseInt(length.group(1));
+        }
+        return !head.contains("chunked")
+                || response.lastIndexOf("\r\n0\r\n") >= Math.max(headEnd, response.length() - 512);
     }
 
     private static String oneLine(String text) {
