@@ -134,7 +134,7 @@ final class GuardedKv implements KvService {
         }
     }
 
-    /** Executes {@code operation} only if the encryption state in etcd still equals {@code now}. */
+    /** Executes {@code txn} only if the encryption state in etcd still equals {@code now}. */
     private void guard(
             RequestContext context, SharedState now, TxnRequest txn, ResponseCallback<TxnResponse> callback) {
         if (!shared.isUsable(callback)) {
@@ -210,6 +210,7 @@ final class GuardedKv implements KvService {
         }));
     }
 
+    /** Forwards the deletion unchanged, since it writes no value. Fails if this proxy's registration is stale. */
     @Override
     public void deleteRange(
             RequestContext context, DeleteRangeRequest request, ResponseCallback<DeleteRangeResponse> callback) {
