@@ -22,6 +22,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,7 +38,7 @@ final class ClusterClient implements Runnable {
     private static final long CALL_TIMEOUT_SECONDS = 15;
 
     private final int number;
-    private final List<Integer> ports;
+    private final List<Supplier<EtcdClient>> members;
     private final SplittableRandom random;
     private final BlockingQueue<Operation> operations;
     private int member;
@@ -47,10 +48,14 @@ final class ClusterClient implements Runnable {
     private volatile boolean stopped;
     private volatile @Nullable Throwable unexpected;
 
-    /** @param ports of the members; may change meanwhile, and is never empty */
-    ClusterClient(int number, List<Integer> ports, SplittableRandom random, BlockingQueue<Operation> operations) {
+    /** @param members connect to each member; may change meanwhile, and is never empty */
+    ClusterClient(
+            int number,
+            List<Supplier<EtcdClient>> members,
+            SplittableRandom random,
+            BlockingQueue<Operation> operations) {
         this.number = number;
-        this.ports = ports;
+        this.members = members;
         this.random = random;
         this.operations = operations;
         this.member = number;
@@ -176,7 +181,7 @@ final class ClusterClient implements Runnable {
     }
 
     /** Null if it failed, in whatever way a cluster in trouble may fail a request. */
-    private <T> @Nullable T tell(java.util.function.Supplier<T> call) {
+    private <T> @Nullable T tell(Supplier<T> call) {
         try {
             return call.get();
         } catch (StatusRuntimeException e) {
@@ -200,8 +205,8 @@ final class ClusterClient implements Runnable {
     private KVGrpc.KVBlockingStub kv() {
         EtcdClient connected = client;
         if (connected == null) {
-            List<Integer> known = List.copyOf(ports);
-            connected = new EtcdClient(known.get(member % known.size()));
+            List<Supplier<EtcdClient>> known = List.copyOf(members);
+            connected = known.get(member % known.size()).get();
             client = connected;
         }
         return KVGrpc.newBlockingStub(connected.channel()).withDeadlineAfter(CALL_TIMEOUT_SECONDS, TimeUnit.SECONDS);

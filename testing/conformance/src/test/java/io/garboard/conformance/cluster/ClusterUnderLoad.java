@@ -16,6 +16,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
@@ -30,7 +31,9 @@ public final class ClusterUnderLoad implements AutoCloseable {
     private final SplittableRandom random;
     private final Supplier<String> logs;
     /** Those that clients know; they see changes when they connect anew. */
-    private final List<Integer> ports = new CopyOnWriteArrayList<>();
+    private final List<Supplier<EtcdClient>> known = new CopyOnWriteArrayList<>();
+
+    private final Function<ServerProcess, EtcdClient> connector;
 
     private final BlockingQueue<Operation> operations = new LinkedBlockingQueue<>();
     private final List<ClusterClient> clients = new ArrayList<>();
@@ -55,28 +58,46 @@ public final class ClusterUnderLoad implements AutoCloseable {
      * @param logs what to show if there is no end to something
      */
     public ClusterUnderLoad(List<ServerProcess> members, Supplier<String> logs, SplittableRandom random) {
+        this(members, ServerProcess::connect, logs, random);
+    }
+
+    /** The same with another way for clients to connect. */
+    ClusterUnderLoad(
+            List<ServerProcess> members,
+            Function<ServerProcess, EtcdClient> connector,
+            Supplier<String> logs,
+            SplittableRandom random) {
+        this.connector = connector;
         this.logs = logs;
         this.random = random;
         members.forEach(this::joined);
         for (int i = 0; i < CLIENTS; i++) {
-            ClusterClient client = new ClusterClient(i, ports, random.split(), operations);
+            ClusterClient client = new ClusterClient(i, known, random.split(), operations);
             clients.add(client);
             threads.add(new Thread(client, "client-" + i));
         }
         threads.forEach(Thread::start);
     }
 
+    private record Connector(ServerProcess member, Function<ServerProcess, EtcdClient> how)
+            implements Supplier<EtcdClient> {
+        @Override
+        public EtcdClient get() {
+            return how.apply(member);
+        }
+    }
+
     /** Clients and a watcher go to this member, too. */
     public void joined(ServerProcess member) {
-        ports.add(member.clientPort());
-        FollowedWatch watch = new FollowedWatch(member.clientPort());
+        known.add(new Connector(member, connector));
+        FollowedWatch watch = new FollowedWatch(new Connector(member, connector));
         watches.put(member, watch);
         watch.follow();
     }
 
     /** This member is no more, and need not know the end of the history. */
     public void left(ServerProcess member) {
-        ports.remove((Integer) member.clientPort());
+        known.remove(new Connector(member, connector));
         pastWatches.add(watches.remove(member));
     }
 
@@ -87,6 +108,14 @@ public final class ClusterUnderLoad implements AutoCloseable {
             watches.values().forEach(FollowedWatch::follow);
             return hasWrittenSince(now);
         });
+    }
+
+    /** The revision up to which every member's watcher has seen the history. */
+    long watchedRevision() {
+        return watches.values().stream()
+                .mapToLong(FollowedWatch::lastRevision)
+                .min()
+                .orElseThrow();
     }
 
     boolean hasWrittenSince(long nanos) {
@@ -146,7 +175,7 @@ public final class ClusterUnderLoad implements AutoCloseable {
 
     private long barrier() throws InterruptedException {
         BlockingQueue<Operation> after = new LinkedBlockingQueue<>();
-        ClusterClient client = new ClusterClient(CLIENTS, ports, random.split(), after);
+        ClusterClient client = new ClusterClient(CLIENTS, known, random.split(), after);
         Thread thread = new Thread(client, "client-last");
         thread.start();
         try {

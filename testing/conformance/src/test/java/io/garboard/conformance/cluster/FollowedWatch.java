@@ -9,13 +9,14 @@ import io.garboard.etcd.rpc.WatchResponse;
 import io.grpc.stub.StreamObserver;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Supplier;
 
 /**
  * A watcher of everything on one member, which takes up where it was whenever its stream ends. Thread-safe.
  */
 final class FollowedWatch implements AutoCloseable {
 
-    private final int port;
+    private final Supplier<EtcdClient> member;
     private final List<HistoryEvent> events = new ArrayList<>();
     private final List<String> complaints = new ArrayList<>();
     private EtcdClient client;
@@ -23,9 +24,9 @@ final class FollowedWatch implements AutoCloseable {
     private int streams;
     private long openedNanos;
 
-    FollowedWatch(int port) {
-        this.port = port;
-        this.client = new EtcdClient(port);
+    FollowedWatch(Supplier<EtcdClient> member) {
+        this.member = member;
+        this.client = member.get();
     }
 
     /** Begins, or goes on where the last stream ended; does nothing while one is open, or was opened a moment ago. */
@@ -36,7 +37,7 @@ final class FollowedWatch implements AutoCloseable {
         openedNanos = System.nanoTime();
         ended = false;
         client.close();
-        client = new EtcdClient(port);
+        client = member.get();
         Stream stream = new Stream(++streams);
         StreamObserver<WatchRequest> requests = client.watch().watch(stream);
         requests.onNext(WatchRequest.newBuilder()

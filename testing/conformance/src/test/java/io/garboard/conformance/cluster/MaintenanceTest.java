@@ -42,7 +42,7 @@ class MaintenanceTest {
             step(load, "learner added", () -> addLearner(cluster, newcomer));
             step(load, "promoted", () -> promote(cluster, newcomer));
             load.joined(newcomer);
-            step(load, "leader removed", () -> load.left(removeLeader(cluster)));
+            step(load, "leader removed", () -> load.left(remove(cluster, cluster.leader())));
             for (int round = 0; round < ROUNDS; round++) {
                 for (ServerProcess member : cluster.running()) {
                     String role = member == cluster.leader() ? "leader" : "follower";
@@ -69,7 +69,7 @@ class MaintenanceTest {
         pausesMillis.computeIfAbsent(what, step -> new ArrayList<>()).add(pause);
     }
 
-    private static void addLearner(ClusterProcesses cluster, ServerProcess newcomer) throws Exception {
+    static void addLearner(ClusterProcesses cluster, ServerProcess newcomer) throws Exception {
         MemberAddRequest request = MemberAddRequest.newBuilder()
                 .addPeerURLs(newcomer.peerUrl())
                 .setIsLearner(true)
@@ -86,7 +86,7 @@ class MaintenanceTest {
         Await.until(ClusterUnderLoad.TIMEOUT, cluster::logTails, () -> cluster.status(newcomer) != null);
     }
 
-    private static void promote(ClusterProcesses cluster, ServerProcess newcomer) {
+    static void promote(ClusterProcesses cluster, ServerProcess newcomer) {
         MemberPromoteRequest request =
                 MemberPromoteRequest.newBuilder().setID(cluster.idOf(newcomer)).build();
         try (EtcdClient client = cluster.leader().connect()) {
@@ -98,12 +98,11 @@ class MaintenanceTest {
         newcomer.awaitReady();
     }
 
-    private static ServerProcess removeLeader(ClusterProcesses cluster) {
-        ServerProcess leader = cluster.leader();
+    static ServerProcess remove(ClusterProcesses cluster, ServerProcess leaving) {
         MemberRemoveRequest request =
-                MemberRemoveRequest.newBuilder().setID(cluster.idOf(leader)).build();
+                MemberRemoveRequest.newBuilder().setID(cluster.idOf(leaving)).build();
         ServerProcess other = cluster.running().stream()
-                .filter(member -> member != leader)
+                .filter(member -> member != leaving)
                 .findFirst()
                 .orElseThrow();
         try (EtcdClient client = other.connect()) {
@@ -113,8 +112,8 @@ class MaintenanceTest {
                     () -> client.cluster().memberList(MemberListRequest.getDefaultInstance()).getMembersList().stream()
                             .noneMatch(member -> member.getID() == request.getID()));
         }
-        leader.awaitEnd();
-        return leader;
+        leaving.awaitEnd();
+        return leaving;
     }
 
     /** Asks again as long as the cluster says that it cannot now, or that what it was asked for is there already. */

@@ -21,12 +21,14 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.Callable;
 import java.util.function.Supplier;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** etcd's Go client, which repeats no write, sees no error and misses no event during maintenance, even beside a client that freezes. */
+/**
+ * etcd's Go client, which repeats no write, sees no error and misses no event during maintenance, even beside a client that freezes.
+ * Calls that take long survive it too.
+ */
 @Tag("conformance")
 class RoutineMaintenanceTest {
 
@@ -47,8 +49,7 @@ class RoutineMaintenanceTest {
 
     private record Step(String name, Action action) {}
 
-    @BeforeEach
-    void makeCertificates() throws Exception {
+    private void prepareGoClient() throws Exception {
         assumeThat(Binaries.isInstalled(SteadyClient.PROGRAM))
                 .as("built by testing/drivers/go-clients")
                 .isTrue();
@@ -68,6 +69,7 @@ class RoutineMaintenanceTest {
 
     @Test
     void maintenanceFailsNoRequest() throws Exception {
+        prepareGoClient();
         EncryptionFiles keys = new EncryptionFiles(directory);
         keys.configure(List.of("/registry/secrets/"), "administrators: [store]");
         Path store = Files.createDirectory(directory.resolve("store"));
@@ -125,8 +127,35 @@ class RoutineMaintenanceTest {
         }
     }
 
+    /**
+     * No member halts, every call ends, no renewed lease expires, and every value and event is right. Each change comes
+     * once; {@code -Dminutes=N} draws further rounds of them for that long.
+     */
+    @Test
+    void workInFlightSurvivesEveryChange() throws Exception {
+        List<ChangesRun.Change> changes = new ArrayList<>(List.of(ChangesRun.Change.values()));
+        try (ChangesRun run = new ChangesRun(seed, directory)) {
+            run.start();
+            long endNanos = System.nanoTime()
+                    + Duration.ofMinutes(Long.getLong("minutes", 0)).toNanos();
+            do {
+                Collections.shuffle(changes, random);
+                for (ChangesRun.Change change : changes) {
+                    long began = System.nanoTime();
+                    run.apply(change);
+                    System.out.println(change + ": "
+                            + Duration.ofNanos(System.nanoTime() - began).toMillis() + " ms");
+                }
+            } while (System.nanoTime() - endNanos < 0);
+            System.out.println(run.finish());
+        } catch (AssertionError | RuntimeException e) {
+            throw new AssertionError(changes + "; " + replay(), e);
+        }
+    }
+
     @Test
     void restartsFailNoRequestThroughProxies() throws Exception {
+        prepareGoClient();
         try (ClusterProcesses cluster = ClusterProcesses.launch(MEMBERS);
                 ServerProcess first = proxy(cluster, "first");
                 ServerProcess second = proxy(cluster, "second")) {
@@ -147,6 +176,7 @@ class RoutineMaintenanceTest {
     /** The control. etcd drops the writes that meet a leadership transfer, so its leader is left alone. */
     @Test
     void restartsOfFollowersFailNoRequestOnEtcd() throws Exception {
+        prepareGoClient();
         try (ClusterProcesses cluster =
                 ClusterProcesses.launchWithHttpsBeside(Collections.nCopies(3, ServerKind.ETCD), flags())) {
             List<Step> steps = new ArrayList<>();
@@ -172,20 +202,9 @@ class RoutineMaintenanceTest {
         return steps;
     }
 
-    /** Repeats only what SQLite has refused because of a long read, such as a full backup on a busy machine. */
-    private static void defragment(ClusterProcesses cluster) {
+    private static void defragment(ClusterProcesses cluster) throws Exception {
         for (ServerProcess member : cluster.members()) {
-            Await.until(PATIENCE, member::logTail, () -> {
-                int logged = member.log().length();
-                Etcdctl.Result result = new Etcdctl(member.endpoint()).run("defrag");
-                if (result.exitCode() != 0) {
-                    System.out.println("defrag of " + member.name() + " was refused");
-                    assertThat(result.err()).contains("too many requests");
-                    Await.until(
-                            PATIENCE, member::logTail, () -> member.log().indexOf("holds the old pages", logged) >= 0);
-                }
-                return result.exitCode() == 0;
-            });
+            succeed(new Etcdctl(member.endpoint()), "defrag", "--command-timeout=" + PATIENCE.toSeconds() + "s");
         }
     }
 

@@ -18,6 +18,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -47,6 +48,7 @@ public final class ServerProcess implements AutoCloseable {
 
     private ClusterSeat seat;
     private @Nullable Process process;
+    private Supplier<EtcdClient> connector = () -> new EtcdClient(clientPort());
 
     private ServerProcess(
             ServerKind kind,
@@ -228,7 +230,12 @@ public final class ServerProcess implements AutoCloseable {
     }
 
     public EtcdClient connect() {
-        return new EtcdClient(seat.clientPort());
+        return connector.get();
+    }
+
+    /** Changes how {@link #connect} and the checks of readiness reach it, such as over TLS as a user. */
+    public void connectWith(Supplier<EtcdClient> other) {
+        connector = other;
     }
 
     /** Starts (again) on the same data and ports, and waits until it serves. */
