@@ -49,6 +49,9 @@ final class SqliteStorage implements StateMachineStorage {
     private @Nullable Writer writer; // guarded by commitLock; null after a failure until the next use
     private long walBytesAllowed = WAL_BYTES_MAX; // guarded by commitLock
 
+    /** Fails every later commit, so that a failure in a defragmentation stops the member too. */
+    private @Nullable StorageException fsyncFailure; // guarded by commitLock
+
     private volatile StorageSize size = new StorageSize(0, 0);
     private volatile boolean closed;
 
@@ -77,6 +80,9 @@ final class SqliteStorage implements StateMachineStorage {
     public void commit(WriteBatch batch) throws StorageException {
         synchronized (commitLock) {
             checkOpen();
+            if (fsyncFailure != null) {
+                throw fsyncFailure;
+            }
             if (!batch.isEmpty()) {
                 // The truncation comes first, because a commit that throws must have applied nothing.
                 keepWalShort();
@@ -188,10 +194,11 @@ final class SqliteStorage implements StateMachineStorage {
 
     private StorageException failedFsync(Path file, Exception cause) {
         database.noteFailedFsync();
-        return new StorageException(
+        fsyncFailure = new StorageException(
                 StorageException.Kind.CORRUPT,
                 "cannot fsync " + file + ": " + cause + ": the latest commits may be lost; check the disk",
                 cause);
+        return fsyncFailure;
     }
 
     @Override

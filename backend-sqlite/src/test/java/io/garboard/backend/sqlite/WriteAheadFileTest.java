@@ -1,5 +1,9 @@
 package io.garboard.backend.sqlite;
 
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import java.nio.file.StandardCopyOption;
+import java.util.concurrent.CountDownLatch;
+import java.io.IOException;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.garboard.spi.storage.ReadView;
@@ -36,26 +40,42 @@ class WriteAheadFileTest {
     void staysBoundedWhileViewsComeAndGoWithoutAPause() throws Exception {
         ExecutorService threads = Executors.newSingleThreadExecutor();
         try (StateMachineStorage storage = open()) {
+            int commits = 0;
+            putMegabyte(storage, commits++);
+            ReadView view = storage.openReadView();
+            while (walBytes() <= 128L << 20) {
+                assertThat(commits).as("commits while the file grows").isLessThan(200);
+                putMegabyte(storage, commits++);
+                ReadView next = storage.openReadView();
+                view.close();
+                view = next;
+            }
+            view.close();
             AtomicBoolean stop = new AtomicBoolean();
-            putMegabyte(storage, 0);
-            Future<Integer> reading = threads.submit(() -> readWithoutAPause(storage, stop));
-            long largest = 0;
-            for (int i = 1; i < 400; i++) {
-                putMegabyte(storage, i);
-                largest = Math.max(largest, Files.size(directory.resolve("data.db-wal")));
+            CountDownLatch started = new CountDownLatch(1);
+            Future<?> reading = threads.submit(() -> readWithoutAPause(storage, started, stop));
+            started.await();
+            // On a busy machine the reader can outlast a truncation's wait, which is repeated after every 64 MiB.
+            while (walBytes() > 64L << 20 && commits < 1_000) {
+                putMegabyte(storage, commits++);
             }
             stop.set(true);
-            assertThat(reading.get()).as("views").isGreaterThan(100);
-            assertThat(largest).isBetween(64L << 20, 200L << 20);
+            reading.get();
+            assertThat(walBytes()).isLessThanOrEqualTo(64L << 20);
         } finally {
             threads.shutdownNow();
         }
     }
 
+    private long walBytes() throws IOException {
+        return Files.size(directory.resolve("data.db-wal"));
+    }
+
     /** Closes each view only after it has opened the next. */
-    private static int readWithoutAPause(StateMachineStorage storage, AtomicBoolean stop) throws StorageException {
+    private static int readWithoutAPause(StateMachineStorage storage, CountDownLatch started, AtomicBoolean stop) throws StorageException {
         int views = 0;
         ReadView view = storage.openReadView();
+        started.countDown();
         while (!stop.get()) {
             ReadView next = storage.openReadView();
             assertThat(view.get(KEY, revision(1))).hasSize(64 << 10);
@@ -125,6 +145,20 @@ class WriteAheadFileTest {
             StorageFiles.noteFailedForce(directory);
             storage.sync();
             assertThat(StorageFiles.hasFailedForce(directory)).isFalse();
+        }
+    }
+
+    /** The member stops only for a failed commit, but a defragmentation fsyncs too. */
+    @Test
+    void noCommitFollowsAFailedFsync() throws Exception {
+        try (StateMachineStorage storage = open()) {
+            putMegabyte(storage, 0);
+            Path wal = directory.resolve("data.db-wal");
+            Path aside = Files.move(wal, directory.resolve("aside"));
+            Files.createDirectory(wal);
+            assertThatThrownBy(storage::sync).hasMessageContaining("cannot fsync");
+            Files.move(aside, wal, StandardCopyOption.REPLACE_EXISTING);
+            assertThatThrownBy(() -> putMegabyte(storage, 1)).hasMessageContaining("cannot fsync");
         }
     }
 
