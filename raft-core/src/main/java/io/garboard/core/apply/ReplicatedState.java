@@ -325,13 +325,13 @@ public final class ReplicatedState implements StateMachine {
             PreparedSnapshot snapshot = snapshots.take(index, term);
             long before = store.appliedRevision();
             storage.replaceBackend(snapshots.replacement(snapshot), view -> {
-                // Load the keyring first, so that no reader sees a row before the key that encrypted it.
+                // Load these first, so that no reader sees a row before its data key and its permissions.
                 parts.encryption().load(view);
+                parts.auth().load(view);
                 store.replace(snapshot.keySpace());
                 parts.lessor().replace(snapshot.leases());
-                parts.alarms().load(view);
                 parts.quotas().load(view);
-                parts.auth().load(view);
+                parts.alarms().load(view);
                 members.load(view);
             });
             if (store.appliedRevision() > before) {

@@ -24,6 +24,9 @@ final class Lease {
     /** The expiry time on the leader's monotonic clock. Meaningless on other members. */
     long expiryNanos;
 
+    /** Whether the leader has proposed a checkpoint that is not applied yet. */
+    boolean checkpointPending;
+
     private final TreeSet<byte[]> keys = new TreeSet<>(Arrays::compareUnsigned);
 
     Lease(long id, long ttlSeconds, long remainingTtlSeconds) {

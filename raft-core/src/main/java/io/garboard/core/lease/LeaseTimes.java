@@ -88,7 +88,10 @@ final class LeaseTimes {
         if (expiryNanos - lease.expirySlot.timeNanos < 0) {
             expiries.schedule(lease.expirySlot, expiryNanos);
         }
-        return new Renewal(Status.RENEWED, lease.ttlSeconds, config.checkpoints() && lease.remainingTtlSeconds > 0);
+        return new Renewal(
+                Status.RENEWED,
+                lease.ttlSeconds,
+                config.checkpoints() && (lease.checkpointPending || lease.remainingTtlSeconds > 0));
     }
 
     private @Nullable Renewal await(Lease lease, Consumer<Renewal> callback) {
@@ -187,6 +190,7 @@ final class LeaseTimes {
 
     /** Schedules the checkpoint that follows an applied one, if this member is the leader. */
     synchronized void checkpointed(Lease lease) {
+        lease.checkpointPending = false;
         if (term != 0) {
             scheduleCheckpoint(lease, nanoClock.getAsLong());
         }
@@ -210,6 +214,7 @@ final class LeaseTimes {
             long leftSeconds = (left + NANOS_PER_SECOND - 1) / NANOS_PER_SECOND;
             // Skip an expired lease, which will be revoked, and a freshly renewed one, which has its full TTL.
             if (left > 0 && leftSeconds < slot.lease.ttlSeconds) {
+                slot.lease.checkpointPending = true;
                 due.add(LeaseCheckpoint.newBuilder()
                         .setID(slot.lease.id)
                         .setRemainingTTL(leftSeconds)

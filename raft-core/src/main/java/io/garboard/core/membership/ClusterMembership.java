@@ -71,10 +71,11 @@ public final class ClusterMembership {
             throw new StorageException(StorageException.Kind.REFUSED, laterFormat(agreed));
         }
         commandFormat = agreed;
-        members = loadMembers(view);
-        removed = loadRemoved(view);
+        // Readers take no lock. A member is forced out before it is removed, and removed before it is unlisted.
         byte[] forced = view.get(Tables.CLUSTER, FORCED_OUT_KEY);
         forcedOut = forced == null ? List.of() : List.of(new String(forced, StandardCharsets.US_ASCII).split(",", -1));
+        removed = loadRemoved(view);
+        members = loadMembers(view);
         byte[] originRow = view.get(Tables.CLUSTER, ORIGIN_KEY);
         origin = ClusterOrigin.parse(originRow == null ? null : new String(originRow, StandardCharsets.US_ASCII));
         byte[] version = view.get(Tables.CLUSTER, CLUSTER_VERSION_KEY);
@@ -152,10 +153,10 @@ public final class ClusterMembership {
 
     /** Removes a member permanently. Call on the apply loop. */
     public void remove(long id) {
-        members = members.stream().filter(member -> member.id() != id).toList();
         Set<Long> changed = new HashSet<>(removed);
         changed.add(id);
         removed = Set.copyOf(changed);
+        members = members.stream().filter(member -> member.id() != id).toList();
         rows.delete(Tables.MEMBERS, rowKey(id));
         rows.put(Tables.MEMBERS_REMOVED, rowKey(id), REMOVED);
     }

@@ -57,9 +57,10 @@ public final class QuotaStore {
      * its quota. Such an alarm refuses every put.
      */
     public boolean hasOtherAlarm() {
+        // The apply loop records the quota's alarm before it raises it, so other threads read in the opposite order.
+        var noSpace = alarms.get(AlarmType.NOSPACE);
         QuotaAlarm own = alarm();
-        return alarms.get(AlarmType.NOSPACE).stream()
-                .anyMatch(raised -> own == null || raised.getMemberID() != own.getMemberId());
+        return noSpace.stream().anyMatch(raised -> own == null || raised.getMemberID() != own.getMemberId());
     }
 
     public PrefixQuotas prefixQuotas() {

@@ -47,6 +47,19 @@ class LessorTest {
     }
 
     @Test
+    void a_renewal_clears_a_checkpoint_that_is_not_applied_yet() {
+        Duration interval = Duration.ofMinutes(5);
+        Lessor leader = new Lessor(new LessorConfig(2, true, interval, interval), now::get, () -> 4);
+        leader.promote(1, Duration.ZERO);
+        leader.grant(1, 600, rows);
+        now.addAndGet(300 * SECOND);
+        assertThat(leader.checkpointsDue(10)).hasSize(1);
+        List<Boolean> clears = new ArrayList<>();
+        leader.renew(1, renewal -> clears.add(renewal.checkpointObsolete()));
+        assertThat(clears).containsExactly(true);
+    }
+
+    @Test
     void rows_are_as_etcd_writes_them() {
         lessor.grant(0x1234, 10, rows);
         lessor.grant(-2, 60, rows);
