@@ -87,6 +87,7 @@ public abstract class Race {
         return className.startsWith("com.google.protobuf.")
                 || className.startsWith("io.garboard.etcd.")
                 || className.startsWith("io.garboard.core.row.")
+                || className.equals("io.garboard.encryption.cipher.EncryptedValue")
                 || className.startsWith("org.");
     }
 
