@@ -28,7 +28,7 @@ public final class StateDecryption {
      * Unwraps the keyring of a saved encryption state. Without a keyring, rows are returned unchanged.
      *
      * @param keys accesses the key service that wrapped the keyring
-     * @throws IOException if the keyring cannot be parsed, or an epoch cannot be unwrapped
+     * @throws IOException if the keyring cannot be parsed, or an epoch that values may need cannot be unwrapped
      */
     public static StateDecryption of(EncryptionState state, KeyringEditor keys) throws IOException {
         if (state.getKeyring().isEmpty()) {
@@ -39,7 +39,8 @@ public final class StateDecryption {
                 UnwrappedKeyring.unwrap(keyring, UnwrappedKeyring.stillWrapped(keyring), keys::unwrap);
         for (Keyring.Epoch epoch : keyring.inUse()) {
             KeyServiceException failure = unwrapped.failure(epoch.number()).orElse(null);
-            if (failure != null) {
+            // No value needs an epoch that still waits for its activation.
+            if (failure != null && epoch.number() <= keyring.activeEpoch()) {
                 throw new IOException(
                         "epoch " + epoch.number() + " of the keyring cannot be unwrapped, it needs key " + epoch.keyId()
                                 + " of key service '" + epoch.provider() + "': " + failure.getMessage(),

@@ -1,15 +1,36 @@
 package io.garboard.encryption.member;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.garboard.core.command.EncryptionState;
 import io.garboard.encryption.fake.FakeKeyService;
 import io.garboard.encryption.fake.Keyrings;
+import io.garboard.encryption.keyring.Keyring;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 
 class StateDecryptionTest {
+
+    @Test
+    void anEpochThatWasNeverActiveNeedsNoKey() throws Exception {
+        FakeKeyService service = new FakeKeyService();
+        FakeKeyService other = new FakeKeyService();
+        other.rotateTo("lost");
+        Keyring waiting = Keyrings.editor(other).addEpoch(Keyrings.create(service, 1));
+        assertThat(StateDecryption.of(stateOf(waiting), Keyrings.editor(service))
+                        .decrypted())
+                .isZero();
+        assertThatThrownBy(() -> StateDecryption.of(stateOf(waiting.activated(2)), Keyrings.editor(service)))
+                .hasMessageContaining("epoch 2");
+    }
+
+    private static EncryptionState stateOf(Keyring keyring) {
+        return EncryptionState.newBuilder()
+                .setKeyring(ByteString.copyFrom(keyring.toBytes()))
+                .build();
+    }
 
     @Test
     void anUnparsableKeyringIsAnError() {
