@@ -128,13 +128,13 @@ public final class BackupTask implements AutoCloseable {
         if (!member.service().isChosen(config.member())) {
             return PendingChanges.State.NOT_WRITER;
         }
-        if (spool.timeline() == null) {
+        long captured = spool.capturedRevision();
+        if (captured == ChangeSpool.NO_TIMELINE) {
             // This member has just become the backup writer, and must list the store before it captures changes.
             return timelineLoop.wakeUnlessFailing()
                     ? PendingChanges.State.AWAITING_STORE
                     : PendingChanges.State.SETTLED;
         }
-        long captured = spool.capturedRevision();
         if (captured == ChangeSpool.NO_POSITION) {
             // No changes need saving, because the next file is a full backup.
             return PendingChanges.State.SETTLED;

@@ -27,6 +27,7 @@ final class ChangeSpool {
     private static final Logger LOG = LoggerFactory.getLogger(ChangeSpool.class);
 
     static final long NO_POSITION = -1;
+    static final long NO_TIMELINE = -2;
 
     /** The free space that waiting files leave to the member: a WAL segment, and a commit of the backend. */
     private static final long RESERVE_BYTES = 80L << 20;
@@ -70,7 +71,7 @@ final class ChangeSpool {
 
     // These fields are also read without the lock, whose holder may be blocked on a hung disk.
     private volatile long waitingBytes;
-    private volatile long capturedRevision = NO_POSITION;
+    private volatile long capturedRevision = NO_TIMELINE;
     private volatile @Nullable Timeline timeline;
     private volatile long gaps;
 
@@ -100,14 +101,16 @@ final class ChangeSpool {
         return position;
     }
 
-    /** Returns the revision up to which changes have been captured, or {@link #NO_POSITION}. */
+    /** Returns the revision up to which changes have been captured, {@link #NO_POSITION} or {@link #NO_TIMELINE}. */
     long capturedRevision() {
         return capturedRevision;
     }
 
     private void moveTo(@Nullable Position next) {
         position = next;
-        capturedRevision = next == null ? NO_POSITION : next.file().revision();
+        capturedRevision = timeline == null
+                ? NO_TIMELINE
+                : next == null ? NO_POSITION : next.file().revision();
     }
 
     /** Returns the current timeline, or null while this member is not the backup writer. */
@@ -124,9 +127,9 @@ final class ChangeSpool {
      */
     synchronized void begin(Timeline started, List<BackupFile> parents) {
         end();
+        timeline = started;
         laterParents.addAll(parents);
         moveTo(parents.isEmpty() ? null : new Position(started, laterParents.remove()));
-        timeline = started;
     }
 
     /** Reports that the changes after a position are compacted, and continues from the next full backup, if any. */
@@ -207,8 +210,8 @@ final class ChangeSpool {
 
     /** Ends this member's timeline, and discards the queued files. */
     synchronized void end() {
-        drop();
         timeline = null;
+        drop();
     }
 
     synchronized void countGap() {
@@ -257,7 +260,8 @@ final class ChangeSpool {
             waitingSince = null;
         }
         waiting.add(changes);
-        laterParents.clear();
+        // A full backup may have overtaken this capture.
+        laterParents.removeIf(full -> full.revision() <= changes.file().revision());
         waitingBytes += changes.sizeBytes();
         moveTo(new Position(from.timeline(), changes.file()));
         digest = stateDigest;

@@ -76,13 +76,21 @@ final class FullBackup {
         }
         try {
             Timeline timeline = keeper.step();
-            if (asked.isEmpty() && !isDue(timeline.saved()) && !timeline.saved().isOutgrown(store)) {
-                return;
+            if (timeline != null) {
+                if (asked.isEmpty()
+                        && !isDue(timeline.saved())
+                        && !timeline.saved().isOutgrown(store)) {
+                    return;
+                }
+                // The audit also checks that the store is reachable, before the member scans all of its data.
+                keeper.audit(timeline);
+                if (timeline.hasEnded()) {
+                    timeline = keeper.step();
+                }
             }
-            // The audit also checks that the store is reachable, before the member scans all of its data.
-            keeper.audit(timeline);
-            if (timeline.hasEnded()) {
-                timeline = keeper.step();
+            if (timeline == null) {
+                fail(asked, new IOException(OTHER_MEMBER));
+                return;
             }
             // Check again: the audit may have found a full backup that the previous writer has just finished.
             boolean scheduled = !asked.isEmpty() || isDue(timeline.saved());

@@ -106,10 +106,14 @@ public record Retention(Duration all, Duration daily, Duration weekly, Duration 
                                 .map(BackupFile::timeline),
                         keyrings.stream().map(Proof::timeline))
                 .collect(Collectors.toSet());
+        Catalog linked = left;
+        for (TimelineLink hidden : store.hidden().links()) {
+            linked = linked.with(hidden);
+        }
         for (TimelineLink link : store.links()) {
             if (ancestry.includes(link.child())
                     && link.time().isBefore(keepFrom)
-                    && stored.stream().noneMatch(left.ancestry(link.parent())::includes)) {
+                    && stored.stream().noneMatch(linked.ancestry(link.parent())::includes)) {
                 expired.add(link.name());
             }
         }

@@ -157,7 +157,8 @@ public record StoredLineage(String timeline, List<BackupFile> files, List<Proof>
                 only(file -> !file.isFull() && file.timeline().equals(forked)).files();
         return IntStream.range(1, changes.size())
                 .filter(i -> changes.get(i).afterIndex() < changes.get(i - 1).index())
-                .mapToObj(i -> changes.get(i - 1))
+                .boxed()
+                .flatMap(i -> changes.subList(i - 1, i + 1).stream())
                 .allMatch(file -> file.index() < full.index()
                         && file.revision() < full.revision()
                         && file.time().plus(BRANCH_END_MARGIN).isBefore(full.time()));

@@ -61,7 +61,7 @@ public final class TestRestore {
     }
 
     /** A pending test: the full backup to start from, and the member's hash that the restored data must match. */
-    private record Expected(BackupFile full, HashKVResponse hash) {}
+    private record Expected(BackupFile full, HashKVResponse hash, long gaps) {}
 
     private final SavedMember member;
     private final ChangeSpool spool;
@@ -181,8 +181,9 @@ public final class TestRestore {
             fail(timeline, "all backups are missing from the store");
             return null;
         }
-        return schedule.isDue(timeline, full, own, spool.gaps(), now) || lastTestFailed
-                ? new Expected(full, member.hashKv())
+        long gaps = spool.gaps();
+        return schedule.isDue(timeline, full, own, gaps, now) || lastTestFailed
+                ? new Expected(full, member.hashKv(), gaps)
                 : null;
     }
 
@@ -248,7 +249,7 @@ public final class TestRestore {
                 restored.keyring().writeTo(file);
                 file.commit();
             }
-            schedule.passed(proof, wanted.full(), spool.gaps());
+            schedule.passed(proof, wanted.full(), wanted.gaps());
             LOG.info(
                     "backup: restore test passed: revision={} files={}",
                     revision,

@@ -124,8 +124,11 @@ final class TimelineKeeper {
         return chosen;
     }
 
-    /** Returns the current timeline, after starting one or checking its files in the store if that is due. */
-    synchronized Timeline step() throws IOException, InterruptedException {
+    /**
+     * Returns the current timeline, after starting one or checking its files in the store if that is due. Returns null
+     * if another member has become the writer meanwhile.
+     */
+    synchronized @Nullable Timeline step() throws IOException, InterruptedException {
         Timeline timeline = spool.timeline();
         if (timeline != null
                 && !timeline.hasEnded()
@@ -135,7 +138,7 @@ final class TimelineKeeper {
         return timeline == null || timeline.hasEnded() ? start() : timeline;
     }
 
-    private Timeline start() throws IOException, InterruptedException {
+    private @Nullable Timeline start() throws IOException, InterruptedException {
         spool.end();
         rivalEnds = Map.of();
         liveRival = "";
@@ -146,6 +149,10 @@ final class TimelineKeeper {
                 clock.instant(),
                 // The last change file may be much older than the newest full backup.
                 (lineage, full) -> lineage.files().stream().anyMatch(file -> !file.isFull()));
+        // The listing can be slow, and a new timeline would end that of the next writer.
+        if (!isWriter()) {
+            return null;
+        }
         if (!mayWrite()) {
             throw new IOException("the check that no restore has replaced this member's data has not finished");
         }

@@ -79,6 +79,19 @@ class ChangeSpoolTest {
         assertThat(spool.waitingBytes()).isPositive();
     }
 
+    @Test
+    void aFullBackupThatOvertakesACaptureIsContinuedFrom() throws Exception {
+        Timeline timeline = spool.timeline();
+        BackupFile full = new BackupFile(now, 200, 0, timeline.label(), timeline.id(), 0, 200, BackupFile.Keys.NONE);
+        try (MemberState state = MemberState.after(member, 0)) {
+            spool.fullCaptured(timeline, full, state.info());
+        }
+        write(10);
+        spool.compacted(spool.position());
+        assertThat(spool.capturedRevision()).isEqualTo(200);
+        assertThat(spool.waitingBytes()).isPositive();
+    }
+
     private void failUpload() {
         MemoryStore store = new MemoryStore();
         store.down = true;

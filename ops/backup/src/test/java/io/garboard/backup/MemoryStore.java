@@ -33,6 +33,8 @@ final class MemoryStore implements BackupStore {
     /** What happens while a full file is on its way. */
     Runnable meanwhile = () -> {};
 
+    Runnable whileListing = () -> {};
+
     /** What a file has, down or not. */
     byte[] content(String name) throws IOException {
         if (archived.contains(name)) {
@@ -98,6 +100,7 @@ final class MemoryStore implements BackupStore {
 
     @Override
     public Page listAfter(String name) throws IOException {
+        whileListing.run();
         check();
         List<StoredFile> page = files.tailMap(name, false).entrySet().stream()
                 .limit(hidesFiles ? 0 : pageFiles)

@@ -74,6 +74,15 @@ class ResumeTest {
         assertThat(writer.read(writer.plan(new RestoreTarget.AtRevision(14)))).hasSize(14);
     }
 
+    /** Its timeline would end that of the new writer, with the files that wait there. */
+    @Test
+    void aWriterThatIsDeposedDuringAListingStartsNoTimeline() throws Exception {
+        SteppedWriter writer = new SteppedWriter(directory, store);
+        store.whileListing = () -> writer.member.chosen = false;
+        writer.task.timelines.followLeadership();
+        assertThat(writer.task.timeline()).isEmpty();
+    }
+
     @Test
     void aLostReplyOfAWriteOnceStoreStopsNothing() throws Exception {
         PromiseStore once = new PromiseStore(null, 1000);
@@ -199,6 +208,22 @@ class ResumeTest {
             writer.save(revision, revision > 20 ? "new" : "a");
         }
         addLostSeries(true);
+
+        assertThatThrownBy(() -> writer.plan(NEWEST)).hasMessageContaining("two series");
+    }
+
+    @Test
+    void aFullBackupLongAfterTheEndOfOneSeriesIsNotContinuedByTheOther() throws Exception {
+        MemoryStore future = new MemoryStore();
+        SteppedWriter original = new SteppedWriter(directory, future);
+        original.save(10);
+        original.save(20, "lost");
+        original.pass(Duration.ofMinutes(8));
+        original.backUpNow(30);
+        SteppedWriter writer = new SteppedWriter(directory, store);
+        writer.save(10);
+        writer.save(70, "new");
+        store.files.putAll(future.files);
 
         assertThatThrownBy(() -> writer.plan(NEWEST)).hasMessageContaining("two series");
     }

@@ -92,32 +92,39 @@ final class BackupWiring implements AutoCloseable {
                 data.waitingChanges());
     }
 
-    /** Starts the backup task, if backups are configured. An unavailable backup store does not fail the start. */
-    void start(
+    /** Makes compactions wait for the backups, if any are configured. Call before clients are served. */
+    void prepare(
             ServerConfig config,
             DataDirectory data,
             BackendOpener backends,
             RaftMember member,
             EncryptionWiring encryption,
-            MetricsRegistry metrics,
-            BooleanSupplier mayWrite)
+            MetricsRegistry metrics)
             throws IOException {
         if (backup == null || store == null) {
             return;
         }
-        BackupTask started = new BackupTask(
+        BackupTask prepared = new BackupTask(
                 saved(member, data),
                 store,
                 backup,
                 new TestRestoration(config, data, backends, store, encryption),
                 InstantSource.system());
-        register(started, metrics);
+        register(prepared, metrics);
         if (!backup.testEvery().isZero()) {
-            registerTestRestoreMetric(started, metrics);
+            registerTestRestoreMetric(prepared, metrics);
         }
-        started.start(mayWrite);
-        task = started;
-        member.saveBeforeCompactions(started::save);
+        task = prepared;
+        member.saveBeforeCompactions(prepared::save);
+    }
+
+    /** Starts the prepared task. An unavailable backup store does not fail the start. */
+    void start(BooleanSupplier mayWrite) {
+        BackupTask prepared = task;
+        if (backup == null || prepared == null) {
+            return;
+        }
+        prepared.start(mayWrite);
         LOG.info(
                 "backup: enabled: store={} full={} changes={}",
                 backup.store(),

@@ -156,16 +156,16 @@ public final class MemberAssembly implements ServerAssembly {
             if (config.initialCorruptCheck()) {
                 compareData(member);
             }
-            health.serving();
-            proxy.start();
-            backup.start(
+            backup.prepare(
                     config,
                     starter.data(),
                     starter.host().backends(started.backend().name()),
                     member,
                     encryption,
-                    metrics,
-                    () -> managed == null || managed.mayBackUp());
+                    metrics);
+            health.serving();
+            proxy.start();
+            backup.start(() -> managed == null || managed.mayBackUp());
             nextStart.watch(started.backend().name(), member.encryption()::state);
             health.add(nextStart);
             nextStart.start();
