@@ -5,11 +5,7 @@ import io.garboard.core.row.ResponseBuffer;
 import io.garboard.core.service.KvService;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.ResponseCallback;
-import io.garboard.core.service.Responses;
 import io.garboard.core.task.HeapShare;
-import io.garboard.etcd.rpc.AuthGrpc;
-import io.garboard.etcd.rpc.AuthStatusRequest;
-import io.garboard.etcd.rpc.AuthStatusResponse;
 import io.garboard.etcd.rpc.CompactionRequest;
 import io.garboard.etcd.rpc.CompactionResponse;
 import io.garboard.etcd.rpc.DeleteRangeRequest;
@@ -21,7 +17,6 @@ import io.garboard.etcd.wire.DeleteRangeResponse;
 import io.garboard.etcd.wire.PutResponse;
 import io.garboard.etcd.wire.RangeResponse;
 import io.garboard.etcd.wire.TxnResponse;
-import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 import java.util.function.Supplier;
@@ -46,8 +41,6 @@ final class UpstreamKv implements KvService {
             EtcdMethod.reads(KVGrpc.getTxnMethod(), TxnResponse.parser());
     private static final EtcdMethod<TxnRequest, TxnResponse> GATHERED_READS =
             READ_ONLY_TXN.limitedTo((int) HeapShare.of(32 << 20));
-    private static final EtcdMethod<AuthStatusRequest, AuthStatusResponse> AUTH_STATUS =
-            EtcdMethod.reads(AuthGrpc.getAuthStatusMethod(), AuthStatusResponse.parser());
     private static final EtcdMethod<CompactionRequest, CompactionResponse> COMPACT =
             EtcdMethod.changes(KVGrpc.getCompactMethod(), CompactionResponse.parser());
 
@@ -175,17 +168,9 @@ final class UpstreamKv implements KvService {
         List<TxnRequest> dryRuns = context.isInternal() ? List.of() : TxnPermissions.dryRuns(request);
         if (dryRuns.isEmpty() || TxnPermissions.areChecked(version.get())) {
             send(context, request, callback);
-        } else if (context.credentials().token() != null) {
-            sendAfter(dryRuns.iterator(), context, request, callback);
         } else {
-            // Most clusters have no users, and one question spares them all dry runs. etcd 3.4 does not know it.
-            var unused = Responses.<AuthStatusResponse>ask(
-                            status -> calls.call(AUTH_STATUS, context, AuthStatusRequest.getDefaultInstance(), status))
-                    .whenComplete((status, failure) -> callback.runOrFail(() -> sendAfter(
-                            status != null && !status.getEnabled() ? Collections.emptyIterator() : dryRuns.iterator(),
-                            context,
-                            request,
-                            callback)));
+            // Even without users: AuthStatus would tell, but it is a log entry, which an etcd 3.4 member cannot apply.
+            sendAfter(dryRuns.iterator(), context, request, callback);
         }
     }
 

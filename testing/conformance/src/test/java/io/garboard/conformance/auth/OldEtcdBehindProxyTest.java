@@ -82,6 +82,28 @@ class OldEtcdBehindProxyTest {
         }
     }
 
+    @Test
+    void checksBeginAsSoonAsThereAreUsers() throws Exception {
+        assumeThat(Binaries.isInstalled("old-etcd")).as("old-etcd on the PATH").isTrue();
+        EncryptionFiles files = new EncryptionFiles(directory);
+        files.configure(List.of("/registry/secrets/"));
+        try (ServerProcess etcd = ServerProcess.prepare(ServerKind.ETCD, "--bcrypt-cost=4")) {
+            etcd.release(Binaries.find("old-etcd"));
+            etcd.start();
+            try (ServerProcess proxy = ServerProcess.launchInFrontOf(etcd, "proxy", List.of(), files.flag());
+                    EtcdClient client = proxy.connect()) {
+                new Etcdctl(proxy.endpoint()).insist("put", OTHERS, "hidden");
+                for (String form : TRANSACTIONS) {
+                    TxnRequest txn = parse(form, OWN);
+                    assertThat(codeOf(() -> client.kv().txn(txn))).as(form).isEqualTo(Status.Code.OK);
+                }
+                addUsers(new Etcdctl(etcd.endpoint()));
+                TxnRequest nested = parse(TRANSACTIONS.get(TRANSACTIONS.size() - 1), OTHERS);
+                assertThat(codeOf(() -> client.kv().txn(nested))).isEqualTo(Status.Code.INVALID_ARGUMENT);
+            }
+        }
+    }
+
     private static void checkTransactions(KVGrpc.KVBlockingStub app) throws Exception {
         for (String form : TRANSACTIONS) {
             TxnRequest permitted = parse(form, OWN);
