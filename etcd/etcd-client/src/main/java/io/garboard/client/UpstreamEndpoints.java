@@ -359,7 +359,9 @@ public final class UpstreamEndpoints {
             }
             int next = (endpoint + 1) % urls.size();
             change(endpoint, next, String.valueOf(status.getDescription()));
-            lane.call(new Attempt(lane, opening, listener, opened, next, othersLeft - 1));
+            // The monitor may have chosen another endpoint meanwhile.
+            int chosen = current();
+            lane.call(new Attempt(lane, opening, listener, opened, chosen == endpoint ? next : chosen, othersLeft - 1));
         }
     }
 }

@@ -120,7 +120,10 @@ final class UpstreamMonitor implements AutoCloseable {
                 failures.isEmpty() ? endpoints.url(current) + " has no leader, or is a learner" : failures.get(0));
         last = status;
         endpoints.observeVersion(status.getVersion());
-        route.observeAlarms(alarms());
+        // After a takeover, the fence of the former cluster means nothing.
+        if (endpoints == route.inUse()) {
+            route.observeAlarms(alarms());
+        }
         return true;
     }
 

@@ -153,9 +153,13 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
         if (channel.eventLoop() instanceof SingleThreadEventExecutor loop
                 && loop.pendingTasks() > MAX_PENDING_TASKS
                 && listener.config().isAutoRead()) {
-            listener.config().setAutoRead(false);
+            // Only the acceptor's loop may switch: NIO can otherwise apply a pause after its end, and never accept
+            // again.
+            listener.eventLoop().execute(() -> listener.config().setAutoRead(false));
             var unused = loop.schedule(
-                    () -> listener.config().setAutoRead(true), ACCEPTOR_PAUSE_MILLIS, TimeUnit.MILLISECONDS);
+                    () -> listener.eventLoop().execute(() -> listener.config().setAutoRead(true)),
+                    ACCEPTOR_PAUSE_MILLIS,
+                    TimeUnit.MILLISECONDS);
         }
     }
 

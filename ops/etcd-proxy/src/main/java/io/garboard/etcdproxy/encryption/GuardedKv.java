@@ -111,7 +111,7 @@ final class GuardedKv implements KvService {
         if (!needsGuard(now, request.getKey())) {
             upstream.put(context, request, callback);
         } else if (!now.rules().allow(request)) {
-            callback.fail(EtcdError.ENCRYPTION_CHANGED);
+            shared.failOutdated(callback);
         } else {
             TxnRequest txn =
                     TxnRequest.newBuilder().addSuccess(Txns.put(request)).build();
@@ -128,7 +128,7 @@ final class GuardedKv implements KvService {
         if (!puts(request, key -> needsGuard(now, key))) {
             upstream.txn(context, request, callback);
         } else if (!now.rules().allow(request)) {
-            callback.fail(EtcdError.ENCRYPTION_CHANGED);
+            shared.failOutdated(callback);
         } else {
             guard(context, now, request, callback);
         }

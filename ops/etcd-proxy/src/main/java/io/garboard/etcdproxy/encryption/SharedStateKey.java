@@ -94,6 +94,19 @@ final class SharedStateKey {
         }));
     }
 
+    /**
+     * Fails a request that was encrypted under an earlier state. It waits for the listeners, which may not have the
+     * current state yet: the request is retried at once, and would use up its attempts meanwhile.
+     */
+    void failOutdated(ResponseCallback<?> callback) {
+        awaitListeners();
+        callback.fail(EtcdError.ENCRYPTION_CHANGED);
+    }
+
+    private synchronized void awaitListeners() {
+        // They run under this lock.
+    }
+
     /** Fails a request whose comparison failed. Publishes the state in the response first, so that a retry uses it. */
     void failOutdated(TxnResponse response, ResponseCallback<?> callback) {
         try {
