@@ -1,7 +1,7 @@
 // loadgen drives etcd's own Go client against any etcd v3 endpoint.
 // It prints one line a workload: name, operations/s, p50, p99 in microseconds, server CPU-seconds per 100k operations, server RSS MiB.
 //
-//	loadgen -endpoint 127.0.0.1:2379 -pid 123[,456] -seconds 8 put1 put64 put1000 txn64 get64 list10k page fanout latency
+//	loadgen -endpoint 127.0.0.1:2379 -pid 123[,456] -seconds 8 put1 put64 put1000 txn64 get64 renew64 list10k page fanout latency
 package main
 
 import (
@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"clients/pki"
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"google.golang.org/grpc"
 )
@@ -161,6 +162,28 @@ func (r *run) guarded(prefix string) func(context.Context, *clientv3.Client, int
 	}
 }
 
+func (r *run) renewals(workers int) func(context.Context, *clientv3.Client, int, int) error {
+	streams, leases := make([]pb.Lease_LeaseKeepAliveClient, workers), make([]int64, workers)
+	return func(ctx context.Context, c *clientv3.Client, w, i int) error {
+		if i == 0 {
+			lease, err := c.Grant(ctx, 60)
+			if err == nil {
+				leases[w] = int64(lease.ID)
+				streams[w], err = pb.NewLeaseClient(c.ActiveConnection()).LeaseKeepAlive(ctx)
+			}
+			if err != nil {
+				fmt.Fprintln(os.Stderr, err)
+				os.Exit(1)
+			}
+		}
+		if err := streams[w].Send(&pb.LeaseKeepAliveRequest{ID: leases[w]}); err != nil {
+			return err
+		}
+		_, err := streams[w].Recv()
+		return err
+	}
+}
+
 func main() {
 	flag.Parse()
 	r := &run{value: make([]byte, *size), prefix: fmt.Sprintf("/bench/%d/", time.Now().UnixNano())}
@@ -201,6 +224,9 @@ func main() {
 				_, err := c.Get(ctx, fmt.Sprintf("%s%08d", p, (w*7919+i*31)%10000))
 				return err
 			})
+		case strings.HasPrefix(name, "renew"): // a stream and a lease for each worker
+			n, _ := strconv.Atoi(name[5:])
+			r.closed(name, n, r.renewals(n))
 		case name == "list10k":
 			p := ensure(10000)
 			r.closed(name, 2, func(ctx context.Context, c *clientv3.Client, w, i int) error {

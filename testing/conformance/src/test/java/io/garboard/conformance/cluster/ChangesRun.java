@@ -37,7 +37,7 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * Three members with client TLS, users, encryption and backups, on both backends, whose state changes under
+ * Three members with TLS, users, encryption and backups, on both backends, whose state changes under
  * {@link WorkInFlight} and the transactions of {@link ClusterUnderLoad}. The seed decides the changes and what clients
  * ask; the rest is the machine's.
  */
@@ -94,6 +94,10 @@ final class ChangesRun implements AutoCloseable {
                 "--key-file=" + certificates.path("member.key"),
                 "--trusted-ca-file=" + certificates.path("ca.crt"),
                 "--client-cert-auth",
+                "--peer-cert-file=" + certificates.path("member.crt"),
+                "--peer-key-file=" + certificates.path("member.key"),
+                "--peer-trusted-ca-file=" + certificates.path("ca.crt"),
+                "--peer-client-cert-auth",
                 keys.flag(),
                 "--backup-config=" + backups,
                 // Watch responses are split 512 KiB above this.

@@ -47,7 +47,10 @@ public final class ClusterProcesses implements AutoCloseable {
         return launch(null, false, kinds, beforeStart, flags);
     }
 
-    /** The same, with members that listen on an https URL too; the flags have to name a certificate. */
+    /**
+     * The same, with members that listen on an https URL too; the flags have to name a certificate. With
+     * {@code --peer-client-cert-auth}, their peer URLs are https.
+     */
     public static ClusterProcesses launchWithHttpsBeside(List<ServerKind> kinds, String... flags) throws IOException {
         return launch(null, true, kinds, member -> {}, flags);
     }
@@ -101,7 +104,8 @@ public final class ClusterProcesses implements AutoCloseable {
 
     private ServerProcess member(ServerKind kind, ClusterSeat seat) throws IOException {
         List<String> more = httpsBeside ? List.of("https://127.0.0.1:" + ServerProcess.somePort()) : List.of();
-        return ServerProcess.member(kind, LIMITS, seat, more, flags);
+        boolean peerTls = httpsBeside && flags.contains("--peer-client-cert-auth");
+        return ServerProcess.member(kind, LIMITS, peerTls ? seat.withPeerTls() : seat, more, flags);
     }
 
     private static List<ClusterSeat> seats(int size, @Nullable PeerLinks links) throws IOException {

@@ -32,14 +32,24 @@ record ClusterSeat(String name, int clientPort, int peerPort, int advertisedPort
         return "http://127.0.0.1:" + port;
     }
 
+    /** The same place in a cluster whose members talk TLS. */
+    ClusterSeat withPeerTls() {
+        return new ClusterSeat(
+                name, clientPort, peerPort, advertisedPort, initialCluster.replace("http://", "https://"), state);
+    }
+
     String peerUrl() {
-        return peerUrl(advertisedPort);
+        return ownUrl(advertisedPort);
+    }
+
+    private String ownUrl(int port) {
+        return initialCluster.contains("https://") ? "https://127.0.0.1:" + port : peerUrl(port);
     }
 
     List<String> flags() {
         return List.of(
                 "--name", name,
-                "--listen-peer-urls", peerUrl(peerPort),
+                "--listen-peer-urls", ownUrl(peerPort),
                 "--initial-advertise-peer-urls", peerUrl(),
                 "--initial-cluster", initialCluster,
                 "--initial-cluster-state", state);
