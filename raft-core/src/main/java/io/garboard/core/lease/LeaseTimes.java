@@ -68,8 +68,8 @@ final class LeaseTimes {
         return renewals == null ? List.of() : renewals;
     }
 
-    /** Renews a lease and returns the outcome. If the lease has expired, keeps {@code callback} and returns null. */
-    synchronized @Nullable Renewal renew(LeaseTable table, long id, Consumer<Renewal> callback) {
+    /** Renews a lease and returns the outcome. If the lease has expired, keeps any {@code callback} and returns null. */
+    synchronized @Nullable Renewal renew(LeaseTable table, long id, @Nullable Consumer<Renewal> callback) {
         if (term == 0) {
             return Renewal.of(Status.NOT_PRIMARY);
         }
@@ -80,7 +80,7 @@ final class LeaseTimes {
         }
         long nowNanos = nanoClock.getAsLong();
         if (lease.leftNanos(nowNanos) <= 0) {
-            return await(lease, callback);
+            return callback == null ? null : await(lease, callback);
         }
         long expiryNanos = nowNanos + lease.ttlSeconds * NANOS_PER_SECOND;
         lease.expiryNanos = expiryNanos;

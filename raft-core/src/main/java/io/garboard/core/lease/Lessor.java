@@ -235,6 +235,19 @@ public final class Lessor implements LeaseRegistry {
         callback.accept(renewal);
     }
 
+    /**
+     * Renews a lease if that needs no waiting, and returns its TTL. Returns 0 if it takes {@link #renew}. The caller must
+     * then confirm that this member still leads. Thread-safe.
+     */
+    public long tryRenew(long id) {
+        Renewal renewal = isPrimary() ? times.renew(table, id, null) : null;
+        if (renewal == null || renewal.status() != Status.RENEWED || renewal.checkpointObsolete()) {
+            return 0;
+        }
+        counters.renewed.increment();
+        return renewal.ttlSeconds();
+    }
+
     private static void completeRenewals(List<Consumer<Renewal>> waiting, Status status) {
         for (Consumer<Renewal> callback : waiting) {
             callback.accept(Renewal.of(status));

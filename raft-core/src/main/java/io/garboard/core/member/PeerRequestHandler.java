@@ -209,7 +209,13 @@ final class PeerRequestHandler implements PeerHandler {
     @Override
     public void handleRequest(long fromMemberId, PeerRequest request, PeerCallback callback) {
         switch (request.getBodyCase()) {
-            case LEASE_RENEW -> renew(request.getLeaseRenew().getId(), callback);
+            case LEASE_RENEW -> {
+                if (request.getLeaseRenew().getBatchCount() > 0) {
+                    renewAll(request.getLeaseRenew().getBatchList(), callback);
+                } else {
+                    renew(request.getLeaseRenew().getId(), callback);
+                }
+            }
             case LEASE_TIME_TO_LIVE ->
                 services.lease()
                         .timeToLive(
@@ -258,6 +264,13 @@ final class PeerRequestHandler implements PeerHandler {
         } else {
             outcome.fail(EtcdError.NOT_LEADER);
         }
+    }
+
+    private void renewAll(List<Long> leaseIds, PeerCallback callback) {
+        ResponseCallback<List<Long>> outcome = to(callback, ttlSeconds -> PeerResponse.newBuilder()
+                .setLeaseRenew(LeaseRenewResponse.newBuilder().addAllBatchTtlSeconds(ttlSeconds))
+                .build());
+        services.lease().renewAll(leaseIds, outcome, () -> outcome.fail(EtcdError.NOT_LEADER));
     }
 
     private void hash(PeerHashKvRequest request, ResponseCallback<KvHash> callback) {

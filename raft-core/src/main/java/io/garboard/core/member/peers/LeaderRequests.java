@@ -53,6 +53,7 @@ public final class LeaderRequests implements AutoCloseable {
 
     private final Node node;
     private final PeerNetwork network;
+    private final RenewalBatches renewals;
     private final Scheduler scheduler;
     private final long timeoutMillis;
     private final Set<Attempt<?>> open = ConcurrentHashMap.newKeySet();
@@ -62,6 +63,7 @@ public final class LeaderRequests implements AutoCloseable {
     public LeaderRequests(Node node, PeerNetwork network, Scheduler scheduler, long timeoutMillis) {
         this.node = node;
         this.network = network;
+        this.renewals = new RenewalBatches(network::call);
         this.scheduler = scheduler;
         this.timeoutMillis = timeoutMillis;
     }
@@ -84,6 +86,7 @@ public final class LeaderRequests implements AutoCloseable {
             open.stream()
                     .sorted(Comparator.comparingLong((Attempt<?> attempt) -> attempt.number))
                     .forEach(Attempt::retryIfOverdue);
+            renewals.flush();
         }
     }
 
@@ -134,7 +137,11 @@ public final class LeaderRequests implements AutoCloseable {
             } else {
                 askedNanos = scheduler.nanoTime();
                 askedId = leadership.leaderId();
-                network.call(leadership.leaderId(), call.request(), leftMillis, this);
+                if (call.request().hasLeaseRenew()) {
+                    renewals.renew(leadership.leaderId(), call.request(), leftMillis, this);
+                } else {
+                    network.call(leadership.leaderId(), call.request(), leftMillis, this);
+                }
             }
         }
 

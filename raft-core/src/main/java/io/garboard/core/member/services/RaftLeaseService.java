@@ -146,6 +146,16 @@ public final class RaftLeaseService implements LeaseService {
         });
     }
 
+    /** Like {@link #renew}, for several leases. One that would hold up the others gets 0, and must be renewed alone. */
+    public void renewAll(List<Long> leaseIds, ResponseCallback<List<Long>> callback, Runnable notPrimary) {
+        if (!isPrimary()) {
+            notPrimary.run();
+            return;
+        }
+        List<Long> ttlSeconds = leaseIds.stream().map(lessor::tryRenew).toList();
+        leadershipCheck.ensure(callback, () -> callback.succeed(ttlSeconds), notPrimary);
+    }
+
     private boolean isPrimary() {
         return lessor.isPrimaryIn(proposals.node().leadership().term());
     }
