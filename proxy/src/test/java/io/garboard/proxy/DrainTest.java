@@ -89,6 +89,29 @@ final class DrainTest {
         }
     }
 
+    /** gRPC reports a reset as INTERNAL, and a lost connection as UNAVAILABLE. Only then is a list repeated. */
+    @Test
+    void aListThatOutlastsTheStopEndsWithItsConnection() throws Exception {
+        try (RunningProxy proxy = new RunningProxy();
+                RawHttp2 client = new RawHttp2(proxy.url().port())) {
+            PutRequest large = PUT.toBuilder()
+                    .setValue(ByteString.copyFrom(new byte[1_000_000]))
+                    .build();
+            proxy.client(KVFutureStub.class).put(large).get(90, SECONDS);
+            client.call(1, "/etcdserverpb.KV/Range");
+            client.message(
+                    1, RangeRequest.newBuilder().setKey(PUT.getKey()).build().toByteArray(), true);
+            client.flush();
+            client.decode(client.readUntil(RawHttp2.HEADERS));
+
+            proxy.server.stop();
+
+            for (RawHttp2.Frame frame = client.read(); frame != null; frame = client.read()) {
+                assertThat(frame.type()).isNotEqualTo(RawHttp2.RST_STREAM);
+            }
+        }
+    }
+
     /** nginx repeats a write on another member only if the connection is refused. Stream 1 keeps the member from stopping. */
     @Test
     void aStoppingMemberRefusesNewConnectionsAndServesAcceptedOnes() throws Exception {

@@ -104,6 +104,8 @@ final class OpenStreams extends Http2ConnectionAdapter {
             return streams.size() < CLOSE_BATCH_SIZE;
         });
         for (Http2Stream stream : streams) {
+            // Netty would reset a stream with unsent data, which gRPC reports as INTERNAL instead of UNAVAILABLE.
+            stream.resetSent();
             end(stream);
         }
         return streams.isEmpty();
