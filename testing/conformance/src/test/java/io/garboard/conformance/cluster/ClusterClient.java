@@ -3,6 +3,7 @@ package io.garboard.conformance.cluster;
 import com.google.protobuf.ByteString;
 import io.garboard.conformance.cluster.Operation.Kind;
 import io.garboard.conformance.harness.EtcdClient;
+import io.garboard.conformance.harness.Insist;
 import io.garboard.conformance.harness.LoadPace;
 import io.garboard.etcd.mvcc.KeyValue;
 import io.garboard.etcd.rpc.Compare;
@@ -198,6 +199,7 @@ final class ClusterClient implements Runnable {
     private static boolean isTrouble(Status status) {
         return switch (status.getCode()) {
             case UNAVAILABLE, DEADLINE_EXCEEDED, CANCELLED, UNKNOWN, RESOURCE_EXHAUSTED -> true;
+            case INVALID_ARGUMENT -> Insist.isPassing(String.valueOf(status.getDescription()));
             default -> false;
         };
     }

@@ -346,6 +346,7 @@ final class WorkInFlight implements AutoCloseable {
     private static boolean isTrouble(Status status) {
         return switch (status.getCode()) {
             case UNAVAILABLE, CANCELLED, UNKNOWN, RESOURCE_EXHAUSTED -> true;
+            case INVALID_ARGUMENT -> Insist.isPassing(String.valueOf(status.getDescription()));
             case OUT_OF_RANGE -> String.valueOf(status.getDescription()).endsWith("has been compacted");
             default -> false;
         };

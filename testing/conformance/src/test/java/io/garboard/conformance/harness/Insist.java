@@ -27,6 +27,8 @@ public final class Insist {
             "etcdserver: no leader",
             "etcdserver: not leader",
             "etcdserver: unhealthy cluster",
+            // Users or roles changed while the request was on its way.
+            "etcdserver: revision of auth store is old",
             "context deadline exceeded",
             "DEADLINE_EXCEEDED");
 
