@@ -14,6 +14,8 @@ import org.jspecify.annotations.Nullable;
 public record KubernetesObject(Map<?, ?> fields) {
     public static final KubernetesObject NONE = new KubernetesObject(Map.of());
 
+    private static final ByteString ENCRYPTED_MARK = ByteString.copyFromUtf8("k8s:enc:");
+
     /**
      * Decodes a stored value, or only its type and metadata if the rest cannot be decoded, as with an unknown protobuf
      * kind. Returns {@link #NONE} if the value is encrypted or is not a Kubernetes object.
@@ -21,6 +23,22 @@ public record KubernetesObject(Map<?, ?> fields) {
     public static KubernetesObject of(ByteString value) {
         KubernetesObject whole = decode(value, true);
         return whole.isObject() ? whole : headOf(value);
+    }
+
+    /** Like {@link #of}, but leaves out a CustomResourceDefinition's schemas, so that its other fields are complete. */
+    public static KubernetesObject withoutSchemas(ByteString value) {
+        try {
+            return headOf(value).text("kind").equals("CustomResourceDefinition") && JsonFields.mayRead(value)
+                    ? new KubernetesObject(JsonFields.readDefinition(value))
+                    : of(value);
+        } catch (IOException e) {
+            return of(value);
+        }
+    }
+
+    /** Whether kube-apiserver has encrypted the value, so that nothing of the object can be read. */
+    public static boolean isEncrypted(ByteString value) {
+        return value.startsWith(ENCRYPTED_MARK);
     }
 
     /** Decodes only {@code apiVersion}, {@code kind} and {@code metadata}. */
@@ -35,7 +53,7 @@ public record KubernetesObject(Map<?, ?> fields) {
                 Envelope envelope = Envelope.read(value);
                 object = new KubernetesObject(
                         envelope.fields(whole ? envelope.type().orElse(StoredKinds.METADATA) : StoredKinds.METADATA));
-            } else if (!value.isEmpty() && value.byteAt(0) == '{') {
+            } else if (JsonFields.mayRead(value)) {
                 object = new KubernetesObject(whole ? JsonFields.read(value) : JsonFields.readHead(value));
             }
             return object.isObject() ? object : NONE;

@@ -12,14 +12,12 @@ import org.jspecify.annotations.Nullable;
  * {@code resourceVersion} (which is the key's revision), and fields that only a newer Kubernetes knows.
  *
  * <p>kube-apiserver stores built-in objects as the four bytes {@code k8s\0} and a {@code runtime.Unknown}, which names
- * the kind and has the object's message in {@code raw}. It stores custom resources as JSON. See
+ * the kind and has the object's message in {@code raw}. It stores custom resources as JSON or CBOR. See
  * {@code runtime/serializer/protobuf} in Kubernetes' apimachinery.
  *
  * <p>Secrets are not redacted, so the caller must filter them out. Thread-safe.
  */
 public final class ObjectText {
-    private static final ByteString JSON_MARK = ByteString.copyFromUtf8("{");
-
     private ObjectText() {}
 
     /**
@@ -30,7 +28,7 @@ public final class ObjectText {
         if (value.startsWith(Envelope.MARK)) {
             return protobuf(value);
         }
-        if (value.startsWith(JSON_MARK)) {
+        if (JsonFields.mayRead(value)) {
             try {
                 return object(JsonFields.read(value));
             } catch (IOException e) {

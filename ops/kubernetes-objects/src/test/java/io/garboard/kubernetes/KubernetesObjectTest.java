@@ -36,6 +36,30 @@ class KubernetesObjectTest {
         }
     }
 
+    /** kube-apiserver writes names and strings as byte strings. */
+    @Test
+    void cborIsReadAsJsonIs() {
+        ByteString value = ByteString.fromHex("d9d9f7a2")
+                .concat(copyFromUtf8("\104kind\105Thing\110metadata"))
+                .concat(ByteString.fromHex("a1"))
+                .concat(copyFromUtf8("\103uid\101u"));
+        assertThat(KubernetesObject.of(value))
+                .isEqualTo(KubernetesObject.headOf(value))
+                .isEqualTo(KubernetesObject.of(copyFromUtf8("{\"kind\":\"Thing\",\"metadata\":{\"uid\":\"u\"}}")));
+        assertThat(ObjectText.yaml(value)).contains("uid: u");
+    }
+
+    @Test
+    void aDefinitionsVersionsAreFoundBehindItsSchema() {
+        for (String schema : List.of("[" + "0,".repeat(200_000) + "0]", "[".repeat(200) + "]".repeat(200))) {
+            String json = "{'kind':'CustomResourceDefinition','metadata':{},'spec':{'openAPIV3Schema':" + schema
+                    + "},'status':{'storedVersions':['v1']}}";
+            assertThat(KubernetesObject.withoutSchemas(copyFromUtf8(json.replace('\'', '"')))
+                            .texts("status", "storedVersions"))
+                    .containsExactly("v1");
+        }
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"", "{", "{}", "{\"kind\":1,\"metadata\":[]}", "k8s\0\7", "k8s:enc:aescbc:v1:key1:"})
     void otherValuesAreNoObjects(String value) {

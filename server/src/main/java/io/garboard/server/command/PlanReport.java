@@ -13,6 +13,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 record PlanReport(Output output, Selection selection, PastState past, Alternatives alternatives) {
 
@@ -36,17 +38,7 @@ record PlanReport(Output output, Selection selection, PastState past, Alternativ
     }
 
     void choices(List<Step> plan) {
-        List<Alternatives.Choice> choices = alternatives.of(plan);
-        if (!choices.isEmpty()) {
-            output.line(
-                    "NOT part of this plan. To restore one, run its command with the same connection and source flags:");
-            choices.stream()
-                    .limit(CHOICES_SHOWN)
-                    .forEach(choice -> output.line("  " + choice.command() + "    # " + choice.reason()));
-        }
-        if (choices.size() > CHOICES_SHOWN) {
-            output.line("  and " + (choices.size() - CHOICES_SHOWN) + " more, which --dry-run -w json lists");
-        }
+        print(alternatives.of(plan));
         if (!alternatives.forAll().isEmpty()) {
             output.line("To go back to before all of these deletions, " + alternatives.forAll());
         }
@@ -57,6 +49,27 @@ record PlanReport(Output output, Selection selection, PastState past, Alternativ
         if (past.oldestSearched() > 1) {
             output.line("Deletions before revision " + past.oldestSearched()
                     + " were not searched. garboard history --deleted lists those in the backups.");
+        }
+    }
+
+    /** Prints the suggestions that have come up while the command ran. */
+    void furtherChoices(List<Step> done, List<Alternatives.Choice> earlier) {
+        Set<String> known = earlier.stream().map(Alternatives.Choice::command).collect(Collectors.toSet());
+        print(alternatives.of(done).stream()
+                .filter(choice -> !known.contains(choice.command()))
+                .toList());
+    }
+
+    private void print(List<Alternatives.Choice> choices) {
+        if (!choices.isEmpty()) {
+            output.line(
+                    "NOT part of this plan. To restore one, run its command with the same connection and source flags:");
+            choices.stream()
+                    .limit(CHOICES_SHOWN)
+                    .forEach(choice -> output.line("  " + choice.command() + "    # " + choice.reason()));
+        }
+        if (choices.size() > CHOICES_SHOWN) {
+            output.line("  and " + (choices.size() - CHOICES_SHOWN) + " more, which --dry-run -w json lists");
         }
     }
 

@@ -6,6 +6,7 @@ import io.garboard.server.history.ProxyBypass;
 import io.garboard.server.launch.ExitCode;
 import io.garboard.undelete.cluster.LiveCluster;
 import io.garboard.undelete.history.Cascade;
+import io.garboard.undelete.history.LateDeletions;
 import io.garboard.undelete.history.PastState;
 import io.garboard.undelete.history.Point;
 import io.garboard.undelete.history.Search;
@@ -69,7 +70,7 @@ final class UndeleteCommand implements Callable<Integer> {
     @Option(
             names = "--apiserver-key",
             paramLabel = "PROVIDER:NAME",
-            description = "Confirm that kube-apiserver still has this encryption key.")
+            description = "Confirm that kube-apiserver still has this encryption key, or identity for values in clear.")
     private Set<String> apiServerKeys = new HashSet<>();
 
     @Mixin
@@ -95,6 +96,7 @@ final class UndeleteCommand implements Callable<Integer> {
             LiveCluster cluster = new LiveCluster(client::services, member.requestSeconds());
             Selection selection = selector.select(cluster, true);
             boolean withProxyValues = ProxyBypass.ruleOut(cluster);
+            long began = cluster.header(selection.someKey()).getRevision();
             PastState past;
             try (Progress progress = output.progress("to read")) {
                 progress.stage("reading the history");
@@ -109,9 +111,10 @@ final class UndeleteCommand implements Callable<Integer> {
                     try {
                         past = Cascade.add(cluster, selection, past, spool);
                     } catch (IOException e) {
-                        // Continues without dependents only if permission is denied, or the revision predates the
-                        // history.
+                        // Continues without dependents only if permission is denied, the revision predates the
+                        // history, or they would be outside a namespace, whose own objects matter more.
                         if (!LiveCluster.is(EtcdError.PERMISSION_DENIED, e)
+                                && !selection.isNamespace()
                                 && past.oldestSearched() <= past.revision()) {
                             throw new IOException(
                                     "nothing was written, since the search for what these objects owned failed: "
@@ -119,9 +122,10 @@ final class UndeleteCommand implements Callable<Integer> {
                                             + ". Run the command again, or restore them without their dependents by --key or --prefix",
                                     e);
                         }
-                        progress.printAbove(() ->
-                                output.warn("what these objects owned is NOT restored, since the search for it failed: "
-                                        + e.getMessage()));
+                        progress.printAbove(() -> output.warn((selection.isNamespace()
+                                        ? "what the namespace owned outside itself"
+                                        : "what these objects owned")
+                                + " is NOT restored, since the search for it failed: " + e.getMessage()));
                     }
                 }
             }
@@ -132,6 +136,7 @@ final class UndeleteCommand implements Callable<Integer> {
                             cluster,
                             spool,
                             report,
+                            new LateDeletions(cluster, selection, past, began),
                             new UndeleteRun.Options(
                                     new Planner.Options(overwrite, apiServerKeys),
                                     dryRun,

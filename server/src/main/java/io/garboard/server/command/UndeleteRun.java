@@ -4,9 +4,12 @@ import com.google.common.util.concurrent.Uninterruptibles;
 import io.garboard.client.MemberClient;
 import io.garboard.server.history.TargetEncryption;
 import io.garboard.undelete.cluster.LiveCluster;
+import io.garboard.undelete.history.LateDeletions;
 import io.garboard.undelete.history.PastState;
 import io.garboard.undelete.history.Spool;
 import io.garboard.undelete.names.Selection;
+import io.garboard.undelete.plan.Alternatives;
+import io.garboard.undelete.plan.Outcomes;
 import io.garboard.undelete.plan.PlanWriter;
 import io.garboard.undelete.plan.Planner;
 import io.garboard.undelete.plan.Step;
@@ -15,15 +18,15 @@ import java.io.IOException;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.Iterator;
 import java.util.List;
-import java.util.stream.IntStream;
 
 /** Plans, confirms and writes an undelete. It holds the past state, so it can retry even after a compaction. */
 final class UndeleteRun {
 
-    private static final Duration COLLECTOR_PAUSE = Duration.ofSeconds(2);
     private static final Duration RETRY_PAUSE = Duration.ofSeconds(3);
+
+    /** While it waits, a key that keeps being deleted again is written only about every five minutes. */
+    private static final int RETRIES_PER_REWRITE = 100;
 
     record Options(Planner.Options planner, boolean dryRun, boolean yes, boolean waits, boolean hasBackups) {}
 
@@ -36,8 +39,16 @@ final class UndeleteRun {
     private final Output output;
     private final Selection selection;
     private final PastState past;
+    private final LateDeletions late;
+    private final Outcomes done;
 
-    UndeleteRun(MemberClient client, LiveCluster cluster, Spool spool, PlanReport report, Options options) {
+    UndeleteRun(
+            MemberClient client,
+            LiveCluster cluster,
+            Spool spool,
+            PlanReport report,
+            LateDeletions late,
+            Options options) {
         this.client = client;
         this.cluster = cluster;
         this.spool = spool;
@@ -46,6 +57,8 @@ final class UndeleteRun {
         this.output = report.output();
         this.selection = report.selection();
         this.past = report.past();
+        this.late = late;
+        this.done = new Outcomes(selection.registry());
     }
 
     void run() throws IOException {
@@ -65,19 +78,79 @@ final class UndeleteRun {
         if (!past.warning().isEmpty()) {
             output.warn(past.warning());
         }
-        List<Step> done = carryOut(plan);
-        while (!options.dryRun() && blocked(done) > 0 && awaitRetry()) {
-            List<Step> again = onlyBlocked(done, plan());
-            if (!options.waits() || blocked(again) < again.size()) {
-                Iterator<Step> results = carryOut(again).iterator();
-                done = done.stream()
-                        .map(step -> step.action() == Step.Action.BLOCKED ? results.next() : step)
-                        .toList();
+        if (!past.encrypted().isEmpty()) {
+            output.warn(
+                    "kube-apiserver encrypts "
+                            + (past.encrypted().size() > 3
+                                    ? past.encrypted().size() + " resources"
+                                    : String.join(", ", past.encrypted()))
+                            + ", so their owners are unknown."
+                            + " Dependents of those resources are NOT restored with their owners, only listed if they are gone by the end of this run");
+        }
+        report.plan(plan);
+        report.choices(plan);
+        carryOut(plan);
+        if (!options.dryRun()) {
+            settle();
+            retryBlocked();
+        }
+        finish(plan);
+    }
+
+    /** Plans again until nothing changes, since controllers may still be deleting, even what was just restored. */
+    private void settle() throws IOException {
+        while (done.hasObjects()) {
+            try (Progress progress = output.progress("")) {
+                progress.stage("checking that the objects stay");
+                sleep(PlanWriter.COLLECTOR_PAUSE);
+            }
+            List<Step> changes = planChanges();
+            if (changes.isEmpty()) {
+                break;
+            }
+            report.plan(changes);
+            carryOut(changes);
+        }
+        done.settle();
+    }
+
+    private void retryBlocked() throws IOException {
+        if (options.waits() && blocked(done.steps()) > 0) {
+            output.warn("waiting for the blocked keys. This command holds their old versions: leave it running");
+        }
+        for (int retries = 1; blocked(done.steps()) > 0 && awaitRetry(); retries++) {
+            done.retryBlocked(!options.waits() || retries % RETRIES_PER_REWRITE == 0);
+            List<Step> changes = planChanges();
+            if (!changes.isEmpty()) {
+                report.plan(changes);
+                carryOut(changes);
+                settle();
+            } else if (!options.waits()) {
+                output.line("Nothing has changed.");
             }
         }
-        report.json(done, options.dryRun());
-        if (!options.dryRun() && blocked(done) > 0) {
-            throw new IOException(blocked(done) + " of " + done.size() + " keys are blocked. "
+    }
+
+    private List<Step> planChanges() throws IOException {
+        List<Step> changes = done.changes(plan());
+        try {
+            late.poll();
+        } catch (IOException e) {
+            output.warn("the list of other deletions is incomplete; see garboard history --deleted: " + e.getMessage());
+        }
+        return changes;
+    }
+
+    private void finish(List<Step> firstPlan) throws IOException {
+        List<Step> steps = done.steps();
+        PastState now = late.addedToPast();
+        Alternatives first = report.alternatives();
+        PlanReport last = new PlanReport(
+                output, selection, now, new Alternatives(selection, now, first.byName(), first.existing()));
+        last.furtherChoices(steps, first.of(firstPlan));
+        last.json(steps, options.dryRun());
+        if (!options.dryRun() && blocked(steps) > 0) {
+            throw new IOException(blocked(steps) + " of " + steps.size() + " keys are blocked. "
                     + (isOnlyCopy()
                             ? "Save a snapshot NOW, or run this again at once with --wait. Otherwise a compaction may remove them. "
                             : "")
@@ -85,15 +158,8 @@ final class UndeleteRun {
         }
     }
 
-    /**
-     * Returns the new steps of the keys that were blocked. Restored keys are not retried, since clients may have
-     * changed or deleted them. Both plans must have the same keys.
-     */
-    private static List<Step> onlyBlocked(List<Step> earlier, List<Step> plan) {
-        return IntStream.range(0, plan.size())
-                .filter(i -> earlier.get(i).action() == Step.Action.BLOCKED)
-                .mapToObj(plan::get)
-                .toList();
+    private static void sleep(Duration time) {
+        Uninterruptibles.sleepUninterruptibly(time);
     }
 
     private boolean isOnlyCopy() {
@@ -102,14 +168,12 @@ final class UndeleteRun {
 
     private List<Step> plan() throws IOException {
         try (Progress progress = output.progress("")) {
-            return new Planner(cluster, selection, past, spool, options.planner())
+            return new Planner(cluster, selection, past, spool, options.planner(), done)
                     .plan(done -> progress.stage(done + " of " + past.keys().size() + " keys checked"));
         }
     }
 
-    private List<Step> carryOut(List<Step> plan) throws IOException {
-        report.plan(plan);
-        report.choices(plan);
+    private void carryOut(List<Step> plan) throws IOException {
         TargetEncryption.warning(client, selection.registry(), plan).ifPresent(output::warn);
         long writes = writes(plan);
         if (writes > 0 && blocked(plan) > 0 && report.alternatives().byName()) {
@@ -117,34 +181,28 @@ final class UndeleteRun {
                     "the other keys are written without the blocked ones. A restored object's controller may then"
                             + " create those anew, such as a Secret with a new password. If you can, resolve the reasons first");
         }
-        List<Step> done = plan;
+        List<Step> results = plan;
         if (!options.dryRun() && writes > 0) {
             if (!options.yes()
                     && !ask(
                             "Write " + writes + (writes == 1 ? " key" : " keys") + " to the live cluster? [y/N] ",
                             "(?i)y|yes")) {
-                throw new IOException("nothing was written: answer yes, or give --yes");
+                throw new IOException((writes(done.steps()) == 0 ? "nothing" : "nothing more")
+                        + " was written: answer yes, or give --yes");
             }
-            PlanWriter writer = new PlanWriter(
-                    cluster,
-                    selection.registry(),
-                    spool,
-                    past.revision(),
-                    () -> Uninterruptibles.sleepUninterruptibly(COLLECTOR_PAUSE));
+            PlanWriter writer =
+                    new PlanWriter(cluster, selection.registry(), spool, past.revision(), UndeleteRun::sleep);
             try (Progress progress = output.progress("")) {
-                done = writer.write(plan, written -> progress.stage(written + " of " + writes + " keys written"));
+                results = writer.write(plan, written -> progress.stage(written + " of " + writes + " keys written"));
             }
-            report.result(plan, done);
+            report.result(plan, results);
         }
-        if (options.waits() && !options.dryRun() && blocked(done) > 0) {
-            output.warn("waiting for the blocked keys. This command holds their old versions: leave it running");
-        }
-        return done;
+        done.record(results);
     }
 
     private boolean awaitRetry() throws IOException {
         if (options.waits()) {
-            Uninterruptibles.sleepUninterruptibly(RETRY_PAUSE);
+            sleep(RETRY_PAUSE);
             return true;
         }
         return !options.yes()

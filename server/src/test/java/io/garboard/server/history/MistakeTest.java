@@ -87,7 +87,7 @@ class MistakeTest {
                 new Resources(Store.REGISTRY, cluster).select(name, "").includingContents();
         PastState past = Cascade.add(cluster, selection, Search.run(sources, selection, point, spool), spool);
         alternatives = Alternatives.find(cluster, selection, past, true);
-        plan = new PlanWriter(cluster, Store.REGISTRY, spool, past.revision(), () -> {})
+        plan = new PlanWriter(cluster, Store.REGISTRY, spool, past.revision(), pause -> {})
                 .write(
                         new Planner(cluster, selection, past, spool, new Planner.Options(overwrite, Set.of()))
                                 .plan(done -> {}),

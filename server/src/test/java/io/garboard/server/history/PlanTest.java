@@ -106,7 +106,8 @@ class PlanTest {
                     .collect(Collectors.joining(" ")));
             send.run();
         });
-        return texts(new PlanWriter(cluster, Store.REGISTRY, spool, before, () -> transactions.add("pause"))
+        return texts(new PlanWriter(
+                        cluster, Store.REGISTRY, spool, before, time -> transactions.add("pause " + time.toSeconds()))
                 .write(plan, done -> {}));
     }
 
@@ -153,9 +154,9 @@ class PlanTest {
                         "deployments/shop/web replicasets/shop/new",
                         "replicasets/shop/old",
                         "widgets.example.com/shop/a deployments/shop/a",
-                        "secrets/shop/sealed",
-                        "pause",
-                        "replicasets/shop/a");
+                        "pause 2",
+                        "replicasets/shop/a",
+                        "secrets/shop/sealed");
     }
 
     @Test

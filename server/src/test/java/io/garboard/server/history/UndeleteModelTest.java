@@ -404,7 +404,7 @@ class UndeleteModelTest {
             List<Step> plan = new Planner(cluster, query.selection(), past, spool, new Planner.Options(false, Set.of()))
                     .plan(done -> {});
             try {
-                List<Step> done = new PlanWriter(cluster, Store.REGISTRY, spool, past.revision(), () -> {})
+                List<Step> done = new PlanWriter(cluster, Store.REGISTRY, spool, past.revision(), pause -> {})
                         .write(plan, written -> {});
                 assertThat(done).noneMatch(step -> step.action() == Action.BLOCKED);
                 isComplete = true;

@@ -2,13 +2,13 @@ package io.garboard.undelete.history;
 
 import com.google.common.collect.EvictingQueue;
 import com.google.protobuf.ByteString;
+import io.garboard.undelete.names.Resource;
 import io.garboard.undelete.names.Selection;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Keeps the most recent deletions that a scan has seen, since they may be part of the accident being undone. */
@@ -17,21 +17,6 @@ final class Deletions {
     static final Duration BURST = Duration.ofMinutes(10);
 
     static final int MAX = 1000;
-
-    /** Resources that controllers delete routinely. Their deletions count only if selected by name or key range. */
-    private static final Set<String> CHURN = Set.of(
-            "events",
-            "pods",
-            "endpoints",
-            "endpointslices",
-            "leases",
-            "masterleases",
-            "jobs",
-            "replicasets",
-            "controllerrevisions",
-            "ipaddresses",
-            "certificatesigningrequests",
-            "volumeattachments");
 
     private final Selection selection;
     private final Queue<Deletion> ofAnchor = EvictingQueue.create(MAX);
@@ -43,11 +28,24 @@ final class Deletions {
 
     void add(Deletion deletion) {
         ByteString key = deletion.key();
+        // Routine deletions count only if they are selected by name or key range.
         boolean isAskedFor = !selection.withContents() && selection.range().contains(key);
         if (key.equals(selection.anchor())) {
             ofAnchor.add(deletion);
-        } else if (isAskedFor || !CHURN.contains(selection.registry().parse(key).resource())) {
+        } else if (isAskedFor
+                || !Resource.isChurn(selection.registry().parse(key).resource())) {
             others.add(deletion);
+        }
+    }
+
+    /** Adds the deletion of an object that kube-apiserver encrypted. A Pod or a Job may then have had no controller. */
+    void addEncrypted(Deletion deletion) {
+        String resource = selection.registry().parse(deletion.key()).resource();
+        if ((resource.equals("pods") || resource.equals("jobs"))
+                && !deletion.key().equals(selection.anchor())) {
+            others.add(deletion);
+        } else {
+            add(deletion);
         }
     }
 

@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param beforeDeletion whether this revision was chosen because a deletion began in the next one
  * @param oldestSearched the oldest revision that was searched for deletions
  * @param deletions the deletions around the revision, which may be part of the same accident
+ * @param encrypted the resources with objects that may be dependents, but that kube-apiserver has encrypted
  */
 public record PastState(
         long revision,
@@ -26,7 +27,8 @@ public record PastState(
         NavigableMap<ByteString, Key> keys,
         boolean beforeDeletion,
         long oldestSearched,
-        List<Deletion> deletions) {
+        List<Deletion> deletions,
+        Set<String> encrypted) {
 
     public String source() {
         return segment.name();
@@ -52,8 +54,9 @@ public record PastState(
         return others;
     }
 
-    PastState with(NavigableMap<ByteString, Key> moreKeys, List<Deletion> moreDeletions) {
-        return new PastState(revision, time, segment, warning, moreKeys, beforeDeletion, oldestSearched, moreDeletions);
+    PastState with(NavigableMap<ByteString, Key> allKeys, List<Deletion> allDeletions, Set<String> resources) {
+        return new PastState(
+                revision, time, segment, warning, allKeys, beforeDeletion, oldestSearched, allDeletions, resources);
     }
 
     /**

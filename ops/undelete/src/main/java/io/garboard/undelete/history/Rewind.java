@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -240,6 +241,7 @@ final class Rewind implements Segment.Listener {
                 keys,
                 at == cut && point instanceof Point.BeforeDeletion,
                 start,
-                at == cut ? deletionsAtCut : deletions.near(when));
+                at == cut ? deletionsAtCut : deletions.near(when),
+                Set.of());
     }
 }

@@ -30,6 +30,20 @@ public record Resource(
             "replicationcontrollers",
             "statefulsets");
 
+    private static final Set<String> CHURN = Set.of(
+            "events",
+            "pods",
+            "endpoints",
+            "endpointslices",
+            "leases",
+            "masterleases",
+            "jobs",
+            "replicasets",
+            "controllerrevisions",
+            "ipaddresses",
+            "certificatesigningrequests",
+            "volumeattachments");
+
     /** The key paths of the resources that are not stored under their plural name. */
     private static final Map<String, String> DIRECTORIES = Map.of(
             "apiservices", "apiregistration.k8s.io/apiservices",
@@ -95,6 +109,11 @@ public record Resource(
     /** Whether this is a built-in workload, or a custom resource, whose controller may create other objects. */
     public static boolean isWorkload(String resource) {
         return WORKLOADS.contains(resource) || isCustom(resource);
+    }
+
+    /** Whether controllers delete objects of this resource routinely. */
+    public static boolean isChurn(String resource) {
+        return CHURN.contains(resource);
     }
 
     static Resource definedBy(KubernetesObject definition) {

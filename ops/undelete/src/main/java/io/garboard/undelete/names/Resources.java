@@ -106,7 +106,7 @@ public final class Resources {
                 cluster.forEach(
                         KeyRange.prefix(registry.definitionKey("")),
                         0,
-                        row -> found.add(Resource.definedBy(KubernetesObject.of(row.getValue()))));
+                        row -> found.add(Resource.definedBy(KubernetesObject.withoutSchemas(row.getValue()))));
             } catch (IOException e) {
                 if (!LiveCluster.is(EtcdError.PERMISSION_DENIED, e)) {
                     throw e;

@@ -34,6 +34,10 @@ public record Selection(
         return new Selection(registry, KeyRange.single(key), key, false);
     }
 
+    public static Selection ofCluster(Registry registry) {
+        return new Selection(registry, registry.directory(), null, true);
+    }
+
     public static Selection ofNamespace(Registry registry, String name) {
         return ofKey(registry, registry.key("namespaces", name)).includingContents();
     }
@@ -51,9 +55,12 @@ public record Selection(
         KubernetesKey first =
                 registry.parse(anchor == null ? range.start().concat(ByteString.copyFromUtf8("any")) : anchor);
         String namespace = anchor != null && first.resource().equals("namespaces") ? first.name() : first.namespace();
-        return namespace.isEmpty()
-                ? new Selection(registry, registry.directory(), null, true)
-                : ofNamespace(registry, namespace);
+        return namespace.isEmpty() ? ofCluster(registry) : ofNamespace(registry, namespace);
+    }
+
+    /** Whether this is a namespace with its objects. It is cluster-scoped, so it can own objects anywhere. */
+    public boolean isNamespace() {
+        return anchor != null && surroundings().equals(this);
     }
 
     public String name() {

@@ -17,6 +17,7 @@ import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Predicate;
 
 /**
  * Suggests further undelete commands for objects that a plan omits, but that the user may have meant.
@@ -57,7 +58,10 @@ public record Alternatives(Selection selection, PastState past, boolean byName, 
         for (Step step : plan) {
             if (step.note().equals(Step.MAY_HAVE_RUN)) {
                 choices.add(new Choice(command(step.key(), past.revision()), "runs it again"));
-            } else if (step.note().equals(Step.RECREATED)
+            } else if (step.note().equals(Step.MAY_BE_REGENERATED)) {
+                choices.add(new Choice(command(step.key(), past.revision()), "if no controller has made it again"));
+            } else if (Set.of(Step.RECREATED, Step.MAY_BE_RECREATED, Step.CREATED_MEANWHILE)
+                            .contains(step.note())
                     && !Selection.ofKey(selection.registry(), step.key())
                             .includingContents()
                             .withContents()) {
@@ -96,7 +100,10 @@ public record Alternatives(Selection selection, PastState past, boolean byName, 
 
     /** Returns advice on undoing all nearby deletions at once; empty if there are too few, or no command can. */
     public String forAll() {
-        List<Deletion> others = past.otherDeletions();
+        Predicate<ByteString> near = selection.isNamespace() ? selection.matcher() : key -> true;
+        List<Deletion> others = past.otherDeletions().stream()
+                .filter(deletion -> near.test(deletion.key()))
+                .toList();
         if (others.size() < 2) {
             return "";
         }

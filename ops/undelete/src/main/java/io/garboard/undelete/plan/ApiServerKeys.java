@@ -14,19 +14,29 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Checks that kube-apiserver can still decrypt a value that it encrypted, since one unreadable value fails every list
+ * Checks that kube-apiserver can still read a value, encrypted or not, since one unreadable value fails every list
  * of that resource. The API server's configuration is not accessible, so its keys are inferred from the live values.
  */
 final class ApiServerKeys {
     /** Matches the prefix of a value that kube-apiserver encrypted: {@code k8s:enc:PROVIDER:VERSION:NAME:}. */
     private static final Pattern HEADER = Pattern.compile("k8s:enc:(\\w+):v\\d+:([ -9;-~]+):");
 
+    /** The provider without which kube-apiserver rejects a value in clear, once it encrypts the resource. */
+    private static final String IDENTITY = "identity";
+
     private static final int HEADER_BYTES_MAX = 512;
 
     private final Registry registry;
     private final LiveCluster cluster;
     private final Set<String> confirmed;
-    private final Map<List<String>, Boolean> abandoned = new HashMap<>();
+    /** Whether live objects use a key, by the resource's directory and the key's name. */
+    private final Map<List<String>, Use> uses = new HashMap<>();
+
+    private enum Use {
+        NO_OBJECTS,
+        USED,
+        ABANDONED
+    }
 
     /** @param confirmed the encryption keys that kube-apiserver has, according to {@code --apiserver-key} */
     ApiServerKeys(Registry registry, LiveCluster cluster, Set<String> confirmed) {
@@ -42,28 +52,52 @@ final class ApiServerKeys {
         return header.lookingAt() ? header.group(1) + ":" + header.group(2) : "";
     }
 
-    Optional<String> conflict(ByteString key, ByteString value) throws IOException {
+    private static String providerOf(ByteString value) {
         String name = keyOf(value);
-        String directory = registry.directoryOf(key);
-        if (name.isEmpty() || directory == null || confirmed.contains(name) || !isAbandoned(directory, name)) {
-            return Optional.empty();
-        }
-        return Optional.of(
-                "kube-apiserver encrypted it with " + name + ", which no live object of its resource uses. Check that"
-                        + " its EncryptionConfiguration has that key, then give --apiserver-key " + name);
+        return name.isEmpty() ? IDENTITY : name;
     }
 
-    /** Whether the resource has live objects, and none of them is encrypted with the named key. */
-    private boolean isAbandoned(String directory, String name) throws IOException {
-        List<String> cacheKey = List.of(directory, name);
-        if (!abandoned.containsKey(cacheKey)) {
-            abandoned.put(cacheKey, false);
-            cluster.forEach(registry.directory(directory), 0, row -> {
-                boolean isOther = !keyOf(row.getValue()).equals(name);
-                abandoned.put(cacheKey, isOther);
-                return isOther;
-            });
+    /** Describes why kube-apiserver may be unable to read an object's value. */
+    Optional<String> conflict(ByteString key, ByteString value) throws IOException {
+        String name = providerOf(value);
+        String directory = registry.directoryOf(key);
+        if (directory == null || confirmed.contains(name) || !isAbandoned(directory, name)) {
+            return Optional.empty();
         }
-        return abandoned.getOrDefault(cacheKey, true);
+        return Optional.of((name.equals(IDENTITY)
+                        ? "it is in clear, while kube-apiserver encrypts the live objects. Check that its EncryptionConfiguration has the provider identity"
+                        : "kube-apiserver encrypted it with " + name
+                                + ", which no live object of its resource uses. Check that its EncryptionConfiguration has that key")
+                + ", then give --apiserver-key " + name);
+    }
+
+    /**
+     * A resource without live objects is judged by others. Namespaces are encrypted only by a wildcard, which covers
+     * it too. And whoever encrypts anything encrypts Secrets.
+     */
+    private boolean isAbandoned(String directory, String name) throws IOException {
+        Use own = use(directory, name);
+        if (own != Use.NO_OBJECTS) {
+            return own == Use.ABANDONED;
+        }
+        if (use("namespaces", IDENTITY) == Use.ABANDONED) {
+            return use("namespaces", name) == Use.ABANDONED;
+        }
+        return !name.equals(IDENTITY) && use("secrets", name) == Use.ABANDONED;
+    }
+
+    private Use use(String directory, String name) throws IOException {
+        List<String> cacheKey = List.of(directory, name);
+        Use known = uses.get(cacheKey);
+        if (known == null) {
+            Use[] found = {Use.NO_OBJECTS};
+            cluster.forEach(registry.directory(directory), 0, row -> {
+                found[0] = providerOf(row.getValue()).equals(name) ? Use.USED : Use.ABANDONED;
+                return found[0] != Use.USED;
+            });
+            known = found[0];
+            uses.put(cacheKey, known);
+        }
+        return known;
     }
 }

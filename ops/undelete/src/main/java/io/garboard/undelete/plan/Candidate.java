@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.garboard.core.service.KubernetesKey;
 import io.garboard.kubernetes.KubernetesObject;
 import io.garboard.undelete.names.Registry;
+import io.garboard.undelete.names.Resource;
 import io.garboard.undelete.plan.Step.Action;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -25,7 +26,7 @@ record Candidate(
                 key,
                 registry.parse(key),
                 value,
-                KubernetesObject.of(value),
+                KubernetesObject.withoutSchemas(value),
                 new ArrayList<>(),
                 new ArrayList<>(),
                 new LinkedHashSet<>());
@@ -33,6 +34,15 @@ record Candidate(
 
     boolean is(String resource) {
         return name.resource().equals(resource);
+    }
+
+    /** Whether it is a namespace or a CRD, whose deletion deletes the objects in it. */
+    boolean isContainer() {
+        return is("namespaces") || is(Resource.DEFINITIONS);
+    }
+
+    boolean isEncrypted() {
+        return KubernetesObject.isEncrypted(value);
     }
 
     Step blocked(String why) {

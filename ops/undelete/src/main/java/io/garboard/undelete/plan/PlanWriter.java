@@ -6,26 +6,32 @@ import io.garboard.etcd.mvcc.KeyValue;
 import io.garboard.etcd.rpc.PutRequest;
 import io.garboard.etcd.rpc.TxnRequest;
 import io.garboard.etcd.txn.Txns;
+import io.garboard.kubernetes.KubernetesObject;
 import io.garboard.undelete.cluster.LiveCluster;
 import io.garboard.undelete.history.Spool;
 import io.garboard.undelete.names.Registry;
 import io.garboard.undelete.plan.Step.Action;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 
 /** Carries out a plan. A key is written only if unchanged since planning, so no concurrent write is overwritten. */
 public final class PlanWriter {
+    /** How long Kubernetes' garbage collector gets to see a write. */
+    public static final Duration COLLECTOR_PAUSE = Duration.ofSeconds(2);
+
     private final LiveCluster cluster;
     private final Registry registry;
     private final Spool spool;
     private final long pastRevision;
-    private final Runnable pause;
+    private final Consumer<Duration> pause;
 
     private final Map<ByteString, Step> results = new LinkedHashMap<>();
 
@@ -33,7 +39,8 @@ public final class PlanWriter {
     private final Set<ByteString> notRestored = new HashSet<>();
 
     /** @param pause waits between groups of writes, so that Kubernetes' garbage collector sees the owners first */
-    public PlanWriter(LiveCluster cluster, Registry registry, Spool spool, long pastRevision, Runnable pause) {
+    public PlanWriter(
+            LiveCluster cluster, Registry registry, Spool spool, long pastRevision, Consumer<Duration> pause) {
         this.cluster = cluster;
         this.registry = registry;
         this.spool = spool;
@@ -43,11 +50,9 @@ public final class PlanWriter {
 
     /** Writes the plan, and returns its steps with their actual outcomes. {@code progress} gets the count so far. */
     public List<Step> write(List<Step> plan, IntConsumer progress) throws IOException {
-        int wave = 0;
         for (WriteOrder.Batch batch : WriteOrder.of(registry, plan)) {
-            if (batch.wave() != wave) {
-                wave = batch.wave();
-                pause.run();
+            if (!batch.pause().isZero()) {
+                pause.accept(batch.pause());
             }
             if (batch.steps().size() > 1
                     && batch.steps().stream().noneMatch(this::hasNoRestoredOwner)
@@ -76,9 +81,7 @@ public final class PlanWriter {
             return step;
         }
         KeyValue live = cluster.get(step.key());
-        // An attempt whose response was lost may have been applied.
-        if (live != null
-                && live.getValue().equals(spool.value(step.requireWrite().version()))) {
+        if (live != null && wasApplied(step, live.getValue())) {
             return step;
         }
         if ((live == null ? 0 : live.getModRevision()) == step.requireWrite().liveRevision()) {
@@ -93,9 +96,19 @@ public final class PlanWriter {
                     "it was created meanwhile, with another volume: scale its workload to 0, and delete that claim");
         }
         return step.action() == Action.CREATE
-                ? markNotRestored(step, Action.KEEP, "it was created meanwhile")
+                ? markNotRestored(step, Action.KEEP, Step.CREATED_MEANWHILE)
                 : markNotRestored(
                         step, Action.BLOCKED, "it has changed since the plan was made: run the command again");
+    }
+
+    /** An attempt whose response was lost may have been applied, and a controller may have updated the object since. */
+    private boolean wasApplied(Step step, ByteString live) throws IOException {
+        ByteString value = spool.value(step.requireWrite().version());
+        String uid = KubernetesObject.headOf(value).uid();
+        return live.equals(value)
+                || (step.action() == Action.CREATE
+                        && !uid.isEmpty()
+                        && uid.equals(KubernetesObject.headOf(live).uid()));
     }
 
     private Step markNotRestored(Step step, Action action, String note) {

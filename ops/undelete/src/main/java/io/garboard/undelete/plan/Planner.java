@@ -1,7 +1,6 @@
 package io.garboard.undelete.plan;
 
 import com.google.protobuf.ByteString;
-import io.garboard.core.service.CopyMark;
 import io.garboard.core.service.KubernetesKey;
 import io.garboard.etcd.mvcc.KeyValue;
 import io.garboard.etcdproxy.encryption.ProxyKeys;
@@ -12,10 +11,10 @@ import io.garboard.undelete.cluster.LiveCluster;
 import io.garboard.undelete.history.PastState;
 import io.garboard.undelete.history.Spool;
 import io.garboard.undelete.names.Registry;
-import io.garboard.undelete.names.Resource;
 import io.garboard.undelete.names.Selection;
 import io.garboard.undelete.plan.Step.Action;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -28,7 +27,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Decides for each key of a past state whether it is written into the live cluster. Writes nothing. */
 public final class Planner implements Preconditions.Plan {
-    private static final Set<ByteString> MIGRATION_KEYS = Set.of(CopyMark.KEY, Takeover.KEY, Takeover.SWITCHING_KEY);
 
     private final LiveCluster cluster;
     private final Registry registry;
@@ -38,7 +36,10 @@ public final class Planner implements Preconditions.Plan {
     /** Matches the keys that {@code --overwrite} applies to. Dependents that the user did not select never match. */
     private final Predicate<ByteString> mayOverwrite;
 
+    private final Outcomes earlier;
     private final Preconditions preconditions;
+    private final LiveObjects liveObjects;
+    private final EncryptedObjects encryptedObjects;
 
     private final Map<ByteString, Step> steps = new TreeMap<>(KeyRange.ORDER);
     private final Set<ByteString> deciding = new HashSet<>();
@@ -47,13 +48,22 @@ public final class Planner implements Preconditions.Plan {
     public record Options(boolean overwrite, Set<String> apiServerKeys) {}
 
     public Planner(LiveCluster cluster, Selection selection, PastState past, Spool spool, Options options) {
+        this(cluster, selection, past, spool, options, new Outcomes(selection.registry()));
+    }
+
+    /** @param earlier what this run has done so far */
+    public Planner(
+            LiveCluster cluster, Selection selection, PastState past, Spool spool, Options options, Outcomes earlier) {
+        this.earlier = earlier;
         this.cluster = cluster;
         this.registry = selection.registry();
         this.past = past;
         this.spool = spool;
         this.selection = selection;
-        this.mayOverwrite = options.overwrite() ? selection.matcher() : key -> false;
+        this.mayOverwrite = options.overwrite() ? selection.matcher().and(earlier::mayOverwrite) : key -> false;
         this.preconditions = new Preconditions(cluster, selection, this, options.apiServerKeys());
+        this.liveObjects = new LiveObjects(cluster, selection);
+        this.encryptedObjects = new EncryptedObjects(cluster, selection, past, this);
     }
 
     /** Returns the steps in key order. {@code progress} receives the number of keys decided so far. */
@@ -96,10 +106,19 @@ public final class Planner implements Preconditions.Plan {
         if (isRegenerated(candidate)) {
             return Step.of(key, Action.SKIP, Step.REGENERATED);
         }
-        if (ProxyKeys.contains(key) || MIGRATION_KEYS.contains(key)) {
+        if (ProxyKeys.contains(key) || Takeover.KEYS.contains(key)) {
             return Step.of(key, Action.SKIP, "it is internal to Garboard");
         }
         KeyValue live = cluster.get(key);
+        Step settled = earlier.stands(key, live);
+        if (settled != null) {
+            return settled;
+        }
+        if (earlier.wasOnlyKept(key)
+                && (live == null || KubernetesObject.headOf(live.getValue()).isTerminating())
+                && !wentWithAnother(candidate)) {
+            return Step.of(key, Action.SKIP, "it was deleted while this command ran");
+        }
         if (version == null) {
             return live != null && !KubernetesObject.headOf(live.getValue()).isTerminating()
                     ? Step.of(key, Action.KEEP, "")
@@ -113,12 +132,18 @@ public final class Planner implements Preconditions.Plan {
                     ? candidate.blocked(version.unreadable())
                     : Step.of(key, Action.KEEP, "");
         }
-        Step kept = live == null ? null : againstLive(candidate, live.getValue());
+        Step kept = live == null ? null : liveObjects.check(candidate, version, live, mayOverwrite.test(key));
         if (kept != null) {
             return kept;
         }
         if (version.lease() != 0 && !cluster.hasLease(version.lease())) {
             return Step.of(key, Action.SKIP, "its lease has expired");
+        }
+        Step unchecked = candidate.isEncrypted()
+                ? encryptedObjects.check(candidate, version, live != null, mayOverwrite.test(key))
+                : null;
+        if (unchecked != null) {
+            return unchecked;
         }
         if (Reruns.isUnfinished(candidate)) {
             if (!past.beforeDeletion() && !key.equals(selection.anchor())) {
@@ -135,6 +160,27 @@ public final class Planner implements Preconditions.Plan {
         }
         Step refused = preconditions.check(candidate);
         return refused == null ? write(candidate, version, live == null ? 0 : live.getModRevision()) : refused;
+    }
+
+    /** Whether its namespace, definition, Service or an owner was deleted. Any other deletion may be meant. */
+    private boolean wentWithAnother(Candidate candidate) throws IOException {
+        KubernetesKey name = candidate.name();
+        List<ByteString> holders = new ArrayList<>(
+                List.of(registry.key("namespaces", name.namespace()), registry.definitionKey(name.resource())));
+        if (candidate.is("endpoints")) {
+            holders.add(registry.key("services/specs", name.namespace(), name.name()));
+        }
+        for (KubernetesObject reference : candidate.object().objects("metadata", "ownerReferences")) {
+            holders.add(keysByUid.getOrDefault(reference.text("uid"), ByteString.EMPTY));
+        }
+        for (ByteString holder : holders) {
+            Step step = step(holder);
+            if (earlier.wasDisturbed(holder)
+                    || (step != null && (step.write() != null || step.action() == Action.BLOCKED))) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private static Step write(Candidate candidate, Spool.Stored version, long liveRevision) {
@@ -161,43 +207,5 @@ public final class Planner implements Preconditions.Plan {
                 ? pastValue(registry.key("services/specs", name.namespace(), name.name()))
                 : ByteString.EMPTY;
         return Regenerated.is(name.resource(), candidate.object(), KubernetesObject.of(service));
-    }
-
-    /** Returns the step that keeps or blocks a key that exists in the live cluster, or null to overwrite it. */
-    private @Nullable Step againstLive(Candidate candidate, ByteString value) {
-        if (value.equals(candidate.value())) {
-            return Step.of(candidate.key(), Action.KEEP, "");
-        }
-        KubernetesObject live = KubernetesObject.of(value);
-        boolean overwrite = mayOverwrite.test(candidate.key());
-        boolean isContainer = candidate.is("namespaces") || candidate.is(Resource.DEFINITIONS);
-        boolean isReplaced = live.isObject()
-                && candidate.object().isObject()
-                && !live.uid().equals(candidate.object().uid());
-        // The namespace or CRD controller would keep deleting the contents, then strip the restored finalizer.
-        if (live.isTerminating() && isContainer) {
-            return candidate.blocked(
-                    "it is still being deleted: wait until it is gone, or remove the finalizers that hold it");
-        }
-        if (isReplaced && candidate.is("persistentvolumeclaims")) {
-            return candidate.blocked("it was created again, with another volume: delete that claim first");
-        }
-        if (live.isTerminating() && !overwrite) {
-            return candidate.blocked(
-                    "it is still being deleted: wait until it is gone, or name it and give --overwrite");
-        }
-        if (!overwrite || (isReplaced && isContainer)) {
-            return Step.of(candidate.key(), Action.KEEP, isReplaced ? Step.RECREATED : "it differs");
-        }
-        if (isReplaced && Resource.isWorkload(candidate.name().resource())) {
-            return candidate.blocked(
-                    "it was created again, and overwriting would orphan what it owns: delete it first");
-        }
-        String claimant = live.text("spec", "claimRef", "uid");
-        return candidate.is("persistentvolumes")
-                        && !claimant.isEmpty()
-                        && !claimant.equals(candidate.object().text("spec", "claimRef", "uid"))
-                ? candidate.blocked("it is bound to another claim now")
-                : null;
     }
 }

@@ -46,17 +46,19 @@ final class Preconditions {
         Step run(Candidate candidate) throws IOException;
     }
 
-    /** A key's state after the plan. {@code uid} is empty if unknown, and {@code versions} are a CRD's versions. */
-    private record Presence(boolean exists, boolean terminating, String uid, List<String> versions) {
-        static Presence of(@Nullable ByteString value) {
-            KubernetesObject object = value == null ? KubernetesObject.NONE : KubernetesObject.of(value);
+    /** A key's state after the plan. {@code uid} is empty if unknown, and the versions are a CRD's. */
+    private record Presence(
+            boolean exists, boolean terminating, String uid, List<String> versions, List<String> storedVersions) {
+        static Presence of(@Nullable ByteString value, @Nullable Step step) {
+            KubernetesObject object = value == null ? KubernetesObject.NONE : KubernetesObject.withoutSchemas(value);
             return new Presence(
                     value != null,
-                    object.isTerminating(),
+                    object.isTerminating() || (step != null && step.note().equals(Step.MAY_BE_TERMINATING)),
                     object.uid(),
                     object.objects("spec", "versions").stream()
                             .map(version -> version.text("name"))
-                            .toList());
+                            .toList(),
+                    object.texts("status", "storedVersions"));
         }
 
         boolean isIntact() {
@@ -103,8 +105,7 @@ final class Preconditions {
 
     private @Nullable Step checkNamespace(Candidate candidate) throws IOException {
         String namespace = candidate.name().namespace();
-        boolean isObject = candidate.object().isObject()
-                || !ApiServerKeys.keyOf(candidate.value()).isEmpty();
+        boolean isObject = candidate.object().isObject() || candidate.isEncrypted();
         return namespace.isEmpty() || !isObject ? null : require(candidate, registry.key("namespaces", namespace));
     }
 
@@ -118,6 +119,12 @@ final class Preconditions {
         if (!version.isEmpty() && !versions.isEmpty() && !versions.contains(version)) {
             return candidate.blocked(
                     "its definition no longer has version " + version + ", so lists would fail: add that version back");
+        }
+        List<String> stored = presence(definition).storedVersions();
+        if (!version.isEmpty() && !stored.isEmpty() && !stored.contains(version)) {
+            candidate
+                    .notes()
+                    .add("it is stored as " + version + ": write it again before its definition drops that version");
         }
         return require(candidate, definition);
     }
@@ -215,16 +222,18 @@ final class Preconditions {
         if (!name.isEmpty()) {
             candidate.notes().add("kube-apiserver needs its key " + name + " to read it");
         }
-        return apiServerKeys
-                .conflict(candidate.key(), candidate.value())
-                .map(candidate::blocked)
-                .orElse(null);
+        return candidate.object().isObject() || candidate.isEncrypted()
+                ? apiServerKeys
+                        .conflict(candidate.key(), candidate.value())
+                        .map(candidate::blocked)
+                        .orElse(null)
+                : null;
     }
 
     private Presence presence(ByteString key) throws IOException {
         Presence presence = presences.get(key);
         if (presence == null) {
-            presence = Presence.of(futureValue(key));
+            presence = Presence.of(futureValue(key), plan.step(key));
             presences.put(key, presence);
         }
         return presence;

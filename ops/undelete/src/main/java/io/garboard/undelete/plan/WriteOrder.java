@@ -1,9 +1,13 @@
 package io.garboard.undelete.plan;
 
+import com.google.common.collect.BoundType;
+import com.google.common.collect.SortedMultiset;
+import com.google.common.collect.TreeMultiset;
 import com.google.protobuf.ByteString;
 import io.garboard.core.service.KubernetesKey;
 import io.garboard.undelete.names.Registry;
 import io.garboard.undelete.names.Resource;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -12,6 +16,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 
 /**
  * Orders the writes, since controllers react to each one. CRDs, namespaces and owners come before their dependents, and
@@ -27,18 +32,42 @@ final class WriteOrder {
 
     private static final int BATCH_BYTES = 1 << 20;
 
+    /** The phase of workloads and undecoded objects. */
+    private static final int LAST_PHASE = 4;
+
+    /** Bounds the time for undecoded custom resources, whose kinds may alternate thousands of times. */
+    private static final int CUSTOM_WAVES_MAX = 15;
+
+    /** The garbage collector looks for new resources every 30 seconds. */
+    private static final Duration DISCOVERY_PAUSE = Duration.ofSeconds(35);
+
+    /** No object waits for these to be its owners: if one is collected, its controller makes it again. */
+    private static final Set<String> REMADE =
+            Set.of("replicasets", "controllerrevisions", "endpoints", "endpointslices", "leases");
+
     private final Registry registry;
     private final Map<ByteString, Step> pending = new LinkedHashMap<>();
     private final Map<ByteString, List<Step>> dependentsByKey = new HashMap<>();
     private final List<Batch> batches = new ArrayList<>();
+    /** The resources whose CRD the plan creates, until the garbage collector has had time to find them. */
+    private final Set<String> undiscovered = new HashSet<>();
+    /** The create revisions of the decoded objects that cannot have dependents yet. */
+    private final SortedMultiset<Long> unsafeOwners = TreeMultiset.create();
+    /** The steps of the current wave that have owners, or may have. Their own dependents must wait for the next. */
+    private final Map<ByteString, Step> owned = new HashMap<>();
+    /** The resource of the undecoded custom resources in the current wave; empty if there are none. */
+    private String undecodedCustom = "";
+
+    private int customWaves;
+    private Duration nextPause = Duration.ZERO;
 
     /**
      * The keys of one transaction: an object, and dependents that its controller would otherwise recreate with new
      * UIDs. A batch has at most one key per resource, because watchers resume by revision.
      *
-     * @param wave the round of writes; the garbage collector must have seen one round before the next is written
+     * @param pause the wait before it, if it begins a wave: the garbage collector must have seen the previous one
      */
-    record Batch(int wave, List<Step> steps) {}
+    record Batch(Duration pause, List<Step> steps) {}
 
     private WriteOrder(Registry registry) {
         this.registry = registry;
@@ -56,6 +85,12 @@ final class WriteOrder {
         for (Step step : pending.values()) {
             KubernetesKey name = registry.parse(step.key());
             Step.Write write = step.requireWrite();
+            if (mayBeOwner(step)) {
+                unsafeOwners.add(write.version().createRevision());
+            }
+            if (name.resource().equals(Resource.DEFINITIONS) && step.action() == Step.Action.CREATE) {
+                undiscovered.add(name.name());
+            }
             for (ByteString parent : NAMESPACE_DEFAULTS.contains(name.resource() + "/" + name.name())
                     ? write.containers()
                     : write.owners()) {
@@ -66,78 +101,152 @@ final class WriteOrder {
         }
         // Writes in waves, because the garbage collector remembers deleted UIDs. If it saw a grandchild before the
         // restored grandparent, it would look up the parent, consider its owner still deleted, and delete the parent.
-        for (int wave = 0; !pending.isEmpty(); wave++) {
-            Set<ByteString> owned = new HashSet<>();
+        while (!pending.isEmpty()) {
             int before = pending.size();
-            for (Step step : List.copyOf(pending.values())) {
-                if (isReady(step, owned)) {
-                    addFamily(step, wave, owned);
-                }
-            }
+            addReady(step -> true);
+            // An undecoded object may have waited only for objects that come later in the order.
+            addReady(step -> !step.requireWrite().decoded());
             if (pending.size() == before) {
-                addFamily(pending.values().iterator().next(), wave, owned);
+                breakCycle();
             }
+            endWave();
         }
         return batches;
     }
 
+    /**
+     * Undecoded objects keep their order, since each may be the owner of the later ones. Newer workloads wait for them
+     * too, or their controllers would make them anew.
+     */
+    private void addReady(Predicate<Step> wanted) {
+        long waitingRevision = Long.MAX_VALUE;
+        for (Step step : List.copyOf(pending.values())) {
+            Step.Write write = step.requireWrite();
+            boolean isHeld = write.decoded()
+                    ? phase(step) == LAST_PHASE && write.version().createRevision() > waitingRevision
+                    : waitingRevision < Long.MAX_VALUE;
+            if (!wanted.test(step) || !pending.containsKey(step.key())) {
+                continue;
+            }
+            if (!isHeld && isReady(step)) {
+                addFamily(step);
+            } else if (!write.decoded()) {
+                waitingRevision = Math.min(waitingRevision, write.version().revision());
+            }
+        }
+    }
+
+    /** Undecoded objects go first, since they only may have an owner in the cycle: all that are known to own some. */
+    private void breakCycle() {
+        List<Step> owners = pending.values().stream()
+                .filter(step -> !step.requireWrite().decoded()
+                        && dependentsByKey.containsKey(step.key())
+                        && step.requireWrite().containers().stream().noneMatch(pending::containsKey))
+                .toList();
+        if (owners.isEmpty()) {
+            addFamily(pending.values().stream()
+                    .min(Comparator.comparing(step -> step.requireWrite().decoded()))
+                    .orElseThrow());
+        }
+        owners.stream().filter(step -> pending.containsKey(step.key())).forEach(this::addFamily);
+    }
+
+    private void endWave() {
+        boolean needsDiscovery = owned.values().stream().anyMatch(step -> undiscovered.contains(resource(step)));
+        nextPause = needsDiscovery ? DISCOVERY_PAUSE : PlanWriter.COLLECTOR_PAUSE;
+        if (needsDiscovery) {
+            undiscovered.clear();
+        }
+        owned.values().forEach(this::markSafe);
+        owned.clear();
+        customWaves += undecodedCustom.isEmpty() ? 0 : 1;
+        undecodedCustom = "";
+    }
+
+    private String resource(Step step) {
+        return registry.parse(step.key()).resource();
+    }
+
     private int phase(Step step) {
-        String resource = registry.parse(step.key()).resource();
-        int first =
-                List.of(Resource.DEFINITIONS, "namespaces", "serviceaccounts").indexOf(resource);
+        String resource = resource(step);
+        int first = List.of(Resource.DEFINITIONS, "namespaces").indexOf(resource);
         if (first >= 0) {
             return first;
         }
-        return Resource.isWorkload(resource) || !step.requireWrite().decoded() ? 4 : 3;
+        if (Resource.isWorkload(resource) || !step.requireWrite().decoded()) {
+            return LAST_PHASE;
+        }
+        return resource.equals("serviceaccounts") ? 2 : 3;
     }
 
-    /**
-     * Returns the revision by which writes are sorted, normally the create revision. If the object cannot be decoded,
-     * its owners are unknown. It then sorts by its mod revision, because its owners were created before that.
-     */
+    /** Owners are normally created before their dependents. */
     private static long sortRevision(Step step) {
-        Step.Write write = step.requireWrite();
-        return write.decoded()
-                ? write.version().createRevision()
-                : write.version().revision();
+        return step.requireWrite().version().createRevision();
     }
 
-    /** Whether the step can be written in this wave. {@code owned} holds the dependents already in the wave. */
-    private boolean isReady(Step step, Set<ByteString> owned) {
+    private boolean mayBeOwner(Step step) {
+        return step.requireWrite().decoded() && !REMADE.contains(resource(step));
+    }
+
+    private void markSafe(Step step) {
+        if (mayBeOwner(step)) {
+            unsafeOwners.remove(step.requireWrite().version().createRevision());
+        }
+    }
+
+    /** Whether the step can be written in this wave. */
+    private boolean isReady(Step step) {
         Step.Write write = step.requireWrite();
         return pending.containsKey(step.key())
                 && write.containers().stream().noneMatch(pending::containsKey)
-                && write.owners().stream().noneMatch(owner -> pending.containsKey(owner) || owned.contains(owner));
+                && write.owners().stream().noneMatch(owner -> pending.containsKey(owner) || owned.containsKey(owner))
+                && (write.decoded() || phase(step) < 2 || !mayHaveUnsafeOwner(step));
     }
 
-    private void addFamily(Step head, int wave, Set<ByteString> owned) {
-        take(head, owned);
+    /**
+     * Any object that was created before an undecoded one's last change may be its owner. Among undecoded objects only
+     * custom resources are waited for, since their operators act on a deletion. Others are written again.
+     */
+    private boolean mayHaveUnsafeOwner(Step step) {
+        return !unsafeOwners
+                        .headMultiset(step.requireWrite().version().revision(), BoundType.OPEN)
+                        .isEmpty()
+                || !(undecodedCustom.isEmpty() || undecodedCustom.equals(resource(step)));
+    }
+
+    private void addFamily(Step head) {
+        take(head);
         List<Step> together = new ArrayList<>(List.of(head));
-        batches.add(new Batch(wave, together));
-        Set<String> resources = new HashSet<>(Set.of(registry.parse(head.key()).resource()));
+        batches.add(new Batch(nextPause, together));
+        nextPause = Duration.ZERO;
+        Set<String> resources = new HashSet<>(Set.of(resource(head)));
         long bytes = head.requireWrite().version().length();
         List<Step> dependents = new ArrayList<>(dependentsByKey.getOrDefault(head.key(), List.of()));
         dependents.sort(Comparator.comparingLong(step -> -step.requireWrite().rank()));
         for (Step step : dependents) {
-            if (isReady(step, owned)) {
-                take(step, owned);
+            if (isReady(step)) {
+                take(step);
                 int length = step.requireWrite().version().length();
-                if (together.size() < BATCH_KEYS
-                        && bytes + length < BATCH_BYTES
-                        && resources.add(registry.parse(step.key()).resource())) {
+                if (together.size() < BATCH_KEYS && bytes + length < BATCH_BYTES && resources.add(resource(step))) {
                     together.add(step);
                     bytes += length;
                 } else {
-                    batches.add(new Batch(wave, List.of(step)));
+                    batches.add(new Batch(Duration.ZERO, List.of(step)));
                 }
             }
         }
     }
 
-    private void take(Step step, Set<ByteString> owned) {
+    private void take(Step step) {
         pending.remove(step.key());
-        if (!step.requireWrite().owners().isEmpty()) {
-            owned.add(step.key());
+        Step.Write write = step.requireWrite();
+        if (write.decoded() && write.owners().isEmpty()) {
+            markSafe(step);
+        } else {
+            owned.put(step.key(), step);
+        }
+        if (!write.decoded() && Resource.isCustom(resource(step)) && customWaves < CUSTOM_WAVES_MAX) {
+            undecodedCustom = resource(step);
         }
     }
 }
