@@ -40,6 +40,11 @@ public enum Tool {
         return spawn(arguments);
     }
 
+    /** In this JVM, for a command of Garboard's that is known to ask nothing. */
+    public Result runUnattended(String... arguments) throws InterruptedException {
+        return InProcessCommands.run(List.of(arguments), TIMEOUT_SECONDS);
+    }
+
     /** In a process of its own: for tests of the TLS settings, which a JVM reads only before its first handshake. */
     public Result spawn(String... arguments) throws IOException, InterruptedException {
         // As the launcher runs commands in a small container. Little of what these short ones compile is used again.

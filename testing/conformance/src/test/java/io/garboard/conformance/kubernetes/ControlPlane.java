@@ -52,6 +52,7 @@ final class ControlPlane implements AutoCloseable {
     private final HttpClient client;
     private List<String> apiServerFlags = List.of();
     private boolean electsLeaders;
+    private boolean isApiServerAlone;
     private String storeUser = "server";
 
     private ControlPlane(Path directory, Certificates certificates) throws IOException, GeneralSecurityException {
@@ -111,6 +112,25 @@ final class ControlPlane implements AutoCloseable {
         return start(made, storeUrls);
     }
 
+    /** Starts only the API server. {@link #startControllers} may follow. */
+    static ControlPlane startApiServer(
+            Path directory, Certificates certificates, List<String> storeUrls, String... apiServerFlags)
+            throws Exception {
+        ControlPlane made = new ControlPlane(directory, certificates);
+        made.apiServerFlags = List.of(apiServerFlags);
+        made.isApiServerAlone = true;
+        return start(made, storeUrls);
+    }
+
+    void startControllers(String... flags) throws IOException {
+        run(
+                "kube-controller-manager",
+                List.of(flags),
+                "--kubeconfig=" + directory.resolve("kubeconfig"),
+                "--secure-port=0",
+                "--leader-elect=false");
+    }
+
     private static ControlPlane start(ControlPlane made, List<String> storeUrls) throws Exception {
         try {
             made.start(storeUrls);
@@ -148,6 +168,9 @@ final class ControlPlane implements AutoCloseable {
                 "--disable-admission-plugins=TaintNodesByCondition");
         Await.until(PATIENCE, this::logs, this::isReady);
         Path config = Files.writeString(directory.resolve("kubeconfig"), kubeconfig(authority));
+        if (isApiServerAlone) {
+            return;
+        }
         boolean isSecure = minorVersion() >= SECURE_ONLY;
         List<String> ports = isSecure ? List.of("--secure-port=0") : List.of("--secure-port=0", "--port=0");
         run(
