@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.service.CopyMark;
+import io.garboard.core.service.FenceAlarms;
 import io.garboard.etcd.rpc.AlarmMember;
 import io.garboard.etcd.rpc.AlarmType;
 import io.garboard.etcd.rpc.KVGrpc.KVBlockingStub;
@@ -46,7 +47,7 @@ final class UpstreamSuccessionTest {
 
     private static void fence(FakeMember member) {
         member.raised = List.of(AlarmMember.newBuilder()
-                .setMemberID(Takeover.fenceId(7))
+                .setMemberID(FenceAlarms.memberId(7))
                 .setAlarm(AlarmType.CORRUPT)
                 .build());
         member.kv.failure = EtcdError.CORRUPT;

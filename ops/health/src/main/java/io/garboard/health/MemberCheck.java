@@ -1,6 +1,7 @@
 package io.garboard.health;
 
 import io.garboard.core.disk.WalFsyncs;
+import io.garboard.core.service.FenceAlarms;
 import io.garboard.core.service.Member;
 import io.garboard.core.service.MemberMetric;
 import io.garboard.core.service.WriteRefusal;
@@ -41,7 +42,7 @@ public final class MemberCheck implements Check {
                     .withError(member.metrics().writes().backendError()));
         }
         checkDisk(found);
-        member.alarms().forEach(alarm -> found.accept(of(alarm)));
+        member.alarms().stream().map(MemberCheck::of).distinct().forEach(found);
         long suggestedBytes = member.metrics().value(MemberMetric.SUGGESTED_MEMORY_BYTES);
         long quotaBytes = member.metrics().value(MemberMetric.QUOTA_BYTES);
         boolean needsCompaction =
@@ -76,6 +77,9 @@ public final class MemberCheck implements Check {
     }
 
     static Problem of(AlarmMember alarm) {
+        if (FenceAlarms.isFence(alarm)) {
+            return ProblemCode.MIGRATION_ALARM.of("A migration has fenced this cluster: writes are refused");
+        }
         if (alarm.getAlarm() == AlarmType.NOSPACE) {
             return ProblemCode.NOSPACE_ALARM.of("The NOSPACE alarm is raised: writes are refused");
         }

@@ -12,6 +12,11 @@ public enum ProblemCode {
             0,
             "disaster-recovery.md#replace-a-corrupt-member",
             "Compare the members' hashes, replace the member that differs, and then disarm the alarm."),
+    MIGRATION_ALARM(
+            Severity.URGENT,
+            0,
+            "migration.md#troubleshooting",
+            "Leave the alarm: without it, two clusters may take writes. If the switch is complete, use the new cluster and stop this one. Otherwise run the same garboard migrate again, with --switch or --give-up."),
     // The grace period is longer than a restore or --force-new-cluster needs to reach every member.
     CLUSTER_SPLIT(
             Severity.URGENT,

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.garboard.console.wire.Fact;
 import io.garboard.console.wire.MemberHealth;
+import io.garboard.core.service.FenceAlarms;
 import io.garboard.core.service.MemberReport;
 import io.garboard.core.service.MemberSoftware;
 import io.garboard.core.service.WriteRefusal;
@@ -185,6 +186,19 @@ class ChecksTest {
 
     private static Fact quota(String value) {
         return Fact.newBuilder().setName("quota").setText(value).build();
+    }
+
+    @Test
+    void aMigrationsFenceIsNoAlarmToDisarm() {
+        for (AlarmType type : List.of(AlarmType.NOSPACE, AlarmType.CORRUPT)) {
+            AlarmMember fence = AlarmMember.newBuilder()
+                    .setMemberID(FenceAlarms.memberId(-1))
+                    .setAlarm(type)
+                    .build();
+            assertThat(MemberCheck.of(fence).nextStep())
+                    .contains("garboard migrate")
+                    .doesNotContain("disarm");
+        }
     }
 
     @Test

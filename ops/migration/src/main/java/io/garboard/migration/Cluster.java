@@ -1,5 +1,6 @@
 package io.garboard.migration;
 
+import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.error.EtcdError.GrpcCode;
@@ -21,6 +22,10 @@ import io.garboard.etcd.rpc.TxnRequest;
 import io.garboard.etcd.txn.Txns;
 import io.garboard.etcd.wire.RangeResponse;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -30,6 +35,8 @@ import org.jspecify.annotations.Nullable;
 public record Cluster(String name, Member member, RequestContext context) {
 
     private static final long HASH_SECONDS = 600;
+    private static final long TIMEOUT_SECONDS = 10;
+    private static final int IN_FLIGHT_MAX = 256;
     private static final int ATTEMPTS_MAX = 20;
     private static final long PAUSE_NANOS = 500_000_000;
     /** A placeholder key, for requests of which only the header, count or error matters. */
@@ -63,6 +70,24 @@ public record Cluster(String name, Member member, RequestContext context) {
             }
             return null;
         }
+    }
+
+    /** Sends many idempotent requests side by side, and ignores the {@code expected} error. Keeps their order. */
+    <Q, T> List<Optional<T>> sendAll(EtcdError expected, Method<Q, T> method, List<Q> requests) throws IOException {
+        List<Optional<T>> responses = new ArrayList<>();
+        for (List<Q> part : Lists.partition(requests, IN_FLIGHT_MAX)) {
+            List<CompletableFuture<T>> sent = part.stream()
+                    .map(request -> Responses.<T>ask(callback -> method.call(context, request, callback))
+                            .orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS))
+                    .toList();
+            for (int i = 0; i < part.size(); i++) {
+                // After a failure, the request is repeated alone, with the usual retries and errors.
+                T response = sent.get(i).exceptionally(failure -> null).join();
+                responses.add(
+                        Optional.ofNullable(response != null ? response : sendIgnoring(expected, method, part.get(i))));
+            }
+        }
+        return responses;
     }
 
     /** Returns the current revision by a linearizable read, so no client has seen a later one. */

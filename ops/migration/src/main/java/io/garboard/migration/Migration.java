@@ -6,7 +6,6 @@ import io.garboard.etcd.rpc.AuthStatusRequest;
 import io.garboard.etcd.rpc.AuthStatusResponse;
 import io.garboard.etcd.rpc.CompactionRequest;
 import io.garboard.etcdproxy.encryption.ProxyKeys;
-import io.garboard.etcdproxy.takeover.Takeover;
 import io.garboard.migration.RevisionStream.Change;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
@@ -30,7 +29,6 @@ public final class Migration implements AutoCloseable {
 
     private static final long SWITCH_LAG_MAX = 1_000;
 
-    private static final long UNKNOWN_REVISION = -1;
     private static final long ALIGN_NANOS = TimeUnit.SECONDS.toNanos(5);
     private static final int ATTEMPTS_MAX = 20;
     private static final long PAUSE_MILLIS = 500;
@@ -61,19 +59,22 @@ public final class Migration implements AutoCloseable {
      * @param progress receives human-readable progress lines
      * @throws IOException if replication cannot resume; the message says what to do
      */
-    public Migration(Cluster source, Cluster target, Consumer<String> progress) throws IOException {
+    public Migration(Cluster source, Cluster target, Consumer<String> progress)
+            throws IOException, InterruptedException {
         this(source, target, progress, Scheduler.SYSTEM);
     }
 
-    Migration(Cluster source, Cluster target, Consumer<String> progress, Scheduler scheduler) throws IOException {
+    Migration(Cluster source, Cluster target, Consumer<String> progress, Scheduler scheduler)
+            throws IOException, InterruptedException {
         this.scheduler = scheduler;
         this.source = source;
         this.target = target;
         this.progress = progress;
         this.leases = new LeaseMirror(source, target);
-        this.fence = new Fence(source, scheduler);
+        this.fence = new Fence(source, target, scheduler);
         this.promotion = new Promotion(source, target);
         this.divergence = new DivergenceCheck(source, target, promotion.markRevision());
+        fence.requireNoOtherTarget();
         if (fence.isUp()) {
             progress.accept(source.name() + " is fenced by an earlier --switch and rejects writes:"
                     + " complete the switch, or cancel it with --give-up");
@@ -94,8 +95,9 @@ public final class Migration implements AutoCloseable {
         this.writer = new RevisionWriter(target, written, scheduler);
         renewals.setDaemon(true);
         // Leases come first, because an etcd target keeps expiring them during the remaining checks.
-        var unused = leases.align(0, this::requireCopy);
+        leases.load();
         scheduler.start(renewals);
+        var unused = leases.align(this::requireCopy, false);
         alignCompaction();
         if (source.value(ProxyKeys.ENCRYPTION) != null) {
             progress.accept("proxies keep their encryption state in " + source.name()
@@ -110,22 +112,21 @@ public final class Migration implements AutoCloseable {
 
     /** Throws if the auth revisions show that users or roles have changed. Replication cannot copy such changes. */
     private void requireSameUsers() throws IOException {
-        long ofSource = authRevision(source);
-        long ofTarget = authRevision(target);
-        if (ofSource != ofTarget && ofSource != UNKNOWN_REVISION && ofTarget != UNKNOWN_REVISION) {
+        AuthStatusResponse ofSource = authStatus(source);
+        AuthStatusResponse ofTarget = authStatus(target);
+        if (ofSource != null
+                && ofTarget != null
+                && (ofSource.getEnabled() != ofTarget.getEnabled()
+                        || Math.max(1, ofSource.getAuthRevision()) != Math.max(1, ofTarget.getAuthRevision()))) {
             throw new IOException("users or roles of " + source.name() + " have changed since " + target.name()
                     + " was copied: restart the migration from a new snapshot");
         }
     }
 
-    /** Returns the auth revision, 0 if authentication is off, or {@link #UNKNOWN_REVISION} for etcd 3.4. */
-    private static long authRevision(Cluster cluster) throws IOException {
-        AuthStatusResponse status = cluster.sendIgnoring(
+    /** Returns null for etcd 3.4, which cannot tell. */
+    private static @Nullable AuthStatusResponse authStatus(Cluster cluster) throws IOException {
+        return cluster.sendIgnoring(
                 EtcdError.NOT_SERVED, cluster.member().auth()::status, AuthStatusRequest.getDefaultInstance());
-        if (status == null) {
-            return UNKNOWN_REVISION;
-        }
-        return status.getEnabled() ? status.getAuthRevision() : 0;
     }
 
     private void renew() {
@@ -187,7 +188,7 @@ public final class Migration implements AutoCloseable {
             throw new IOException(CopyMark.KEY.toStringUtf8() + " was changed in " + source.name()
                     + ", which cancels the migration: restart it from a new snapshot");
         }
-        leases.prepare(change);
+        leases.prepare(change, this::flushIntoCopy);
         writer.write(change);
         if (comparison != null) {
             comparison.add(change);
@@ -202,6 +203,11 @@ public final class Migration implements AutoCloseable {
         }
     }
 
+    private void flushIntoCopy() throws IOException, InterruptedException {
+        requireCopy();
+        writer.flush();
+    }
+
     private void requireNoDivergence() throws IOException, InterruptedException {
         requireCopy();
         divergence.run();
@@ -209,11 +215,9 @@ public final class Migration implements AutoCloseable {
 
     private void alignPeriodically(long now) throws IOException, InterruptedException {
         if (now - alignedNanos > ALIGN_NANOS) {
-            alignedNanos = now;
-            requireCopy();
-            writer.flush();
-            var unused = leases.align(writer.written(), this::requireCopy);
+            var unused = leases.align(this::flushIntoCopy, false);
             alignCompaction();
+            alignedNanos = scheduler.nanoTime();
         }
     }
 
@@ -254,14 +258,20 @@ public final class Migration implements AutoCloseable {
             Comparison same = compareAll();
             comparison = same;
             follow(SWITCH_LAG);
+            // Clients wait for whatever is left to do behind the fence.
+            var unused = leases.align(this::flushIntoCopy, false);
+            leases.renewAll();
+            requireSameUsers();
+            follow(SWITCH_LAG);
             writer.flush();
             same.requireSameChanges();
+            fence.requireNoOtherTarget();
             long began = scheduler.nanoTime();
             isFenced = true;
             fence.raise();
             long last = source.revision();
             catchUp(last);
-            alignLeases(last);
+            alignLeases();
             same.requireSameChanges();
             same.close();
             comparison = null;
@@ -273,12 +283,23 @@ public final class Migration implements AutoCloseable {
             promote();
             progress.accept("both are equal at revision " + last + "; " + source.name() + " has taken no writes for "
                     + TimeUnit.NANOSECONDS.toMillis(scheduler.nanoTime() - began) + " ms");
+            renewAfterTakeover();
             return last;
         } catch (IOException | InterruptedException | RuntimeException e) {
             if (isFenced) {
                 liftFence();
             }
             throw e;
+        }
+    }
+
+    /** The source has renewed leases until now, even behind the fence. */
+    private void renewAfterTakeover() {
+        try {
+            leases.renewAll();
+        } catch (IOException e) {
+            progress.accept("leases that are not renewed again may end a few seconds early at " + target.name() + ": "
+                    + e.getMessage());
         }
     }
 
@@ -344,7 +365,7 @@ public final class Migration implements AutoCloseable {
                     fence.lower();
                 }
                 if (!promotionInDoubt && !fence.isUp()) {
-                    source.delete(Takeover.SWITCHING_KEY);
+                    fence.withdraw();
                     progress.accept("nothing was changed: " + source.name() + " takes writes again");
                     return;
                 }
@@ -368,22 +389,26 @@ public final class Migration implements AutoCloseable {
         source.putOwnId(CopyMark.KEY);
     }
 
-    private void alignLeases(long last) throws IOException {
-        for (int i = 0; !leases.align(last, this::requireCopy); i++) {
+    private void alignLeases() throws IOException, InterruptedException {
+        for (int i = 0; !leases.align(this::flushIntoCopy, true); i++) {
             if (i == ATTEMPTS_MAX) {
-                throw new IOException("the leases of source and target do not converge");
+                throw new IOException(
+                        "the leases of source and target do not converge: restart the migration from a new snapshot");
             }
         }
     }
 
     /** Cancels the migration for good, and lifts the source's fence. Throws if the target has already taken over. */
     public static void giveUp(Cluster source, Cluster target) throws IOException {
-        if (!new Promotion(source, target).ruleOut()) {
+        Promotion promotion = new Promotion(source, target);
+        Fence fence = new Fence(source, target, Scheduler.SYSTEM);
+        fence.requireNoOtherTarget();
+        if (!promotion.ruleOut()) {
             throw new IOException(
                     target.name() + " has taken over: what is written there would be lost. Migrate back instead");
         }
-        new Fence(source, Scheduler.SYSTEM).lowerAll();
-        source.delete(Takeover.SWITCHING_KEY);
+        fence.lowerAll();
+        fence.withdraw();
         source.delete(CopyMark.KEY);
     }
 

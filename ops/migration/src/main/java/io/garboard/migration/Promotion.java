@@ -59,6 +59,7 @@ final class Promotion {
         return applyIfStillCopy(
                         Txns.delete(CopyMark.KEY),
                         Txns.delete(Takeover.SWITCHING_KEY),
+                        Txns.delete(Takeover.TARGET_KEY),
                         Txns.put(Takeover.KEY, sourceId))
                 || isDone();
     }

@@ -21,6 +21,8 @@ import io.garboard.etcd.rpc.HashKVRequest;
 import io.garboard.etcd.rpc.HashKVResponse;
 import io.garboard.etcd.rpc.LeaseGrantRequest;
 import io.garboard.etcd.rpc.LeaseGrantResponse;
+import io.garboard.etcd.rpc.LeaseKeepAliveRequest;
+import io.garboard.etcd.rpc.LeaseKeepAliveResponse;
 import io.garboard.etcd.rpc.LeaseLeasesResponse;
 import io.garboard.etcd.rpc.LeaseRevokeRequest;
 import io.garboard.etcd.rpc.LeaseRevokeResponse;
@@ -150,8 +152,19 @@ final class FakeEtcd {
         } else if (request instanceof LeaseRevokeRequest revoke) {
             expire(revoke.getID());
             return LeaseRevokeResponse.getDefaultInstance();
-        } else if (request instanceof LeaseTimeToLiveRequest) {
-            return LeaseTimeToLiveResponse.newBuilder().setGrantedTTL(10).build();
+        } else if (request instanceof LeaseTimeToLiveRequest asked) {
+            return LeaseTimeToLiveResponse.newBuilder()
+                    .setHeader(header())
+                    .setGrantedTTL(leases.contains(asked.getID()) ? 10 : 0)
+                    .addAllKeys(rows.values().stream()
+                            .filter(row -> row.getLease() == asked.getID())
+                            .map(KeyValue::getKey)
+                            .toList())
+                    .build();
+        } else if (request instanceof LeaseKeepAliveRequest renewal) {
+            return LeaseKeepAliveResponse.newBuilder()
+                    .setTTL(leases.contains(renewal.getID()) ? 10 : 0)
+                    .build();
         }
         LeaseLeasesResponse.Builder all = LeaseLeasesResponse.newBuilder().setHeader(header());
         leases.forEach(lease -> all.addLeases(LeaseStatus.newBuilder().setID(lease)));

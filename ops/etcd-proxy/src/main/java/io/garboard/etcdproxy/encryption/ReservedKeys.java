@@ -2,11 +2,9 @@ package io.garboard.etcdproxy.encryption;
 
 import com.google.protobuf.ByteString;
 import io.garboard.core.encryption.rules.KeyPrefixes;
-import io.garboard.core.service.CopyMark;
 import io.garboard.etcd.rpc.DeleteRangeRequest;
 import io.garboard.etcdproxy.takeover.Takeover;
 import java.util.List;
-import java.util.Set;
 
 /** Decides which client requests would change the {@link ProxyKeys}. */
 final class ReservedKeys {
@@ -17,13 +15,12 @@ final class ReservedKeys {
 
     private static final ByteString NAMESPACE = ByteString.copyFromUtf8("/garboard");
     private static final KeyPrefixes PREFIXES = KeyPrefixes.of(List.of(ProxyKeys.ENCRYPTION, ProxyKeys.PROXIES));
-    private static final Set<ByteString> MIGRATION = Set.of(CopyMark.KEY, Takeover.KEY, Takeover.SWITCHING_KEY);
 
     private ReservedKeys() {}
 
     /** Whether proxies or migrations read this key directly from the upstream. */
     static boolean isInternal(ByteString key) {
-        return ProxyKeys.contains(key) || MIGRATION.contains(key);
+        return ProxyKeys.contains(key) || Takeover.KEYS.contains(key);
     }
 
     /**

@@ -1,9 +1,12 @@
 package io.garboard.etcdproxy.takeover;
 
 import com.google.protobuf.ByteString;
+import io.garboard.core.service.CopyMark;
+import io.garboard.core.service.FenceAlarms;
 import io.garboard.etcd.rpc.AlarmMember;
 import io.garboard.etcd.rpc.AlarmType;
 import java.util.Collection;
+import java.util.Set;
 
 /**
  * The protocol by which {@code garboard migrate} moves proxies from a source cluster to a target without split brain:
@@ -42,32 +45,22 @@ public final class Takeover {
      */
     public static final ByteString SWITCHING_KEY = ByteString.copyFromUtf8("/garboard/switching-from");
 
+    /** Written together with {@link #SWITCHING_KEY}, with the target's id. It tells that target from another copy. */
+    public static final ByteString TARGET_KEY = ByteString.copyFromUtf8("/garboard/switching-to");
+
+    /** All keys that a migration writes. */
+    public static final Set<ByteString> KEYS = Set.of(CopyMark.KEY, KEY, SWITCHING_KEY, TARGET_KEY);
+
     /** How long a proxy may serve reads from the source, from the start of a check that found it still in use. */
     public static final long READ_LEASE_MILLIS = 600;
 
     /** The wait between blocking the source's writes and switching: the read lease plus a margin for clock drift. */
     public static final long PAUSE_MILLIS = 700;
 
-    /** The upper 32 bits of the fake member id in the alarms that block the source's writes: "garb" in ASCII. */
-    private static final long FENCE = 0x67617262L;
-
     private Takeover() {}
-
-    /**
-     * Returns the fake member id for the alarms that block the source's writes. Each migration attempt has its own, so
-     * that its rollback does not disarm the alarms of another.
-     */
-    public static long fenceId(int attempt) {
-        return FENCE << 32 | Integer.toUnsignedLong(attempt);
-    }
-
-    /** Whether the alarm is a migration's fence, as opposed to the alarm of a real member. */
-    public static boolean isFence(AlarmMember alarm) {
-        return alarm.getMemberID() >>> 32 == FENCE;
-    }
 
     /** Whether a migration has blocked the cluster's writes. Only CORRUPT counts, since NOSPACE allows deletes. */
     public static boolean isFenced(Collection<AlarmMember> alarms) {
-        return alarms.stream().anyMatch(alarm -> isFence(alarm) && alarm.getAlarm() == AlarmType.CORRUPT);
+        return alarms.stream().anyMatch(alarm -> FenceAlarms.isFence(alarm) && alarm.getAlarm() == AlarmType.CORRUPT);
     }
 }

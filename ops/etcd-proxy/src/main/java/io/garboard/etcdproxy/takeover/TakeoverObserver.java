@@ -3,6 +3,7 @@ package io.garboard.etcdproxy.takeover;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.garboard.core.service.CopyMark;
+import io.garboard.core.service.FenceAlarms;
 import io.garboard.etcd.mvcc.KeyValue;
 import io.garboard.etcd.rpc.AlarmMember;
 import io.garboard.etcd.rpc.RangeRequest;
@@ -75,7 +76,7 @@ public final class TakeoverObserver {
         if (alarms != null && verdict == Verdict.UPSTREAM) {
             wasInUse = true;
             inUseNanos = began;
-            isAlarmed = alarms.stream().anyMatch(alarm -> !Takeover.isFence(alarm));
+            isAlarmed = alarms.stream().anyMatch(alarm -> !FenceAlarms.isFence(alarm));
         }
         return verdict;
     }

@@ -36,6 +36,7 @@ final class BusyClients implements AutoCloseable {
     private final List<EtcdClient> connections = new ArrayList<>();
     private final List<Thread> threads = new ArrayList<>();
     private final Map<Long, ByteString> answered = new ConcurrentSkipListMap<>();
+    private final Map<Long, Long> promises = new ConcurrentSkipListMap<>();
     private final Queue<String> complaints = new ConcurrentLinkedQueue<>();
     private final long ttlSeconds;
     private volatile boolean stopped;
@@ -52,7 +53,8 @@ final class BusyClients implements AutoCloseable {
             EtcdClient client = server.connect();
             SplittableRandom random = new SplittableRandom(seed + i);
             connections.add(client);
-            Thread thread = new Thread(() -> write(client, random), "busy-" + i);
+            LeaseHolder holder = new LeaseHolder(client, random, i, ttlSeconds, promises);
+            Thread thread = new Thread(() -> write(client, holder, random), "busy-" + i);
             threads.add(thread);
             thread.start();
         }
@@ -64,18 +66,20 @@ final class BusyClients implements AutoCloseable {
         copiedRevision = () -> MigrationTest.revision(client);
     }
 
-    private void write(EtcdClient client, SplittableRandom random) {
+    private void write(EtcdClient client, LeaseHolder holder, SplittableRandom random) {
         try {
             for (int i = 0; !stopped; i++) {
                 if (MigrationTest.revision(client) < copiedRevision.getAsLong() + LEAD_MAX) {
                     next(client, random, i);
+                    holder.step();
                 }
                 LockSupport.parkNanos(PAUSE_NANOS);
             }
         } catch (StatusRuntimeException e) {
             // There are two alarms, one after the other.
             boolean isFence = e.getStatus().getCode() == Status.Code.DATA_LOSS
-                    || String.valueOf(e.getStatus().getDescription()).contains("database space exceeded");
+                    || String.valueOf(e.getStatus().getDescription())
+                            .matches(".*(database space exceeded|corrupt cluster).*");
             if (!isFence && !stopped) {
                 complaints.add(e.getStatus().toString());
             }
@@ -84,6 +88,9 @@ final class BusyClients implements AutoCloseable {
 
     private void next(EtcdClient client, SplittableRandom random, int number) {
         ByteString value = ByteString.copyFromUtf8(Thread.currentThread().getName() + "-" + number);
+        if (random.nextInt(150) == 0) {
+            fillAndDelete(client, value);
+        }
         switch (random.nextInt(20)) {
             case 0 ->
                 client.kv()
@@ -95,6 +102,29 @@ final class BusyClients implements AutoCloseable {
             case 4 -> lease(client, random, value);
             default -> put(client, key(random.nextInt(KEYS)), value, 0);
         }
+    }
+
+    /** The deletion is one revision with more events than a transaction may have operations by default. */
+    private static void fillAndDelete(EtcdClient client, ByteString value) {
+        String prefix = "range/" + value.toStringUtf8() + "/";
+        for (int first = 0; first < 1_000; first += 100) {
+            TxnRequest.Builder txn = TxnRequest.newBuilder();
+            for (int i = first; i < first + 100; i++) {
+                txn.addSuccess(RequestOp.newBuilder()
+                        .setRequestPut(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8(prefix + i))));
+            }
+            var unused = client.kv().txn(txn.build());
+        }
+        var unused = client.kv()
+                .deleteRange(DeleteRangeRequest.newBuilder()
+                        .setKey(ByteString.copyFromUtf8(prefix))
+                        .setRangeEnd(ByteString.copyFromUtf8(prefix + "~"))
+                        .build());
+    }
+
+    /** By lease, the {@link System#nanoTime} until which its holder was told that it lasts. */
+    Map<Long, Long> promises() {
+        return promises;
     }
 
     private static ByteString key(int number) {

@@ -17,8 +17,11 @@ import io.garboard.etcd.rpc.AlarmType;
 import io.garboard.etcd.rpc.CompactionRequest;
 import io.garboard.etcd.rpc.HashKVRequest;
 import io.garboard.etcd.rpc.HashKVResponse;
+import io.garboard.etcd.rpc.LeaseGrantRequest;
 import io.garboard.etcd.rpc.LeaseLeasesRequest;
 import io.garboard.etcd.rpc.LeaseStatus;
+import io.garboard.etcd.rpc.LeaseTimeToLiveRequest;
+import io.garboard.etcd.rpc.LeaseTimeToLiveResponse;
 import io.garboard.etcd.rpc.PutRequest;
 import io.garboard.etcd.rpc.RangeRequest;
 import io.garboard.etcd.rpc.WatchCreateRequest;
@@ -27,12 +30,15 @@ import io.garboard.etcd.rpc.WatchResponse;
 import io.garboard.etcdproxy.takeover.Takeover;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Queue;
 import java.util.SplittableRandom;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -52,14 +58,16 @@ class MigrationTest {
     private final SplittableRandom random = new SplittableRandom(Long.getLong("seed", 1));
 
     @Test
-    @Tag("slow")
     void fromAnEtcdToGarboardAndIntoAnEtcdAgain() throws Exception {
         try (ServerProcess first = ServerProcess.launch(ServerKind.ETCD);
                 ServerProcess here = Copies.prepare(ServerKind.firstUnderTest());
                 ServerProcess last = Copies.prepare(ServerKind.ETCD)) {
+            addUser(first, "ann");
             move(first, here, 2);
             assertThat(giveUp(first, here).err()).contains("Migrate back instead");
             // Nothing keeps leases from ending in an etcd while nobody migrates.
+            revokeAll(here);
+            addUser(here, "bob");
             move(here, last, 86_400);
             put(last);
         }
@@ -72,14 +80,7 @@ class MigrationTest {
                 ServerProcess copy = Copies.prepare(ServerKind.firstUnderTest())) {
             Copies.make(etcd, copy, directory);
             try (EtcdClient client = etcd.connect()) {
-                for (AlarmType type : List.of(AlarmType.NOSPACE, AlarmType.CORRUPT)) {
-                    var unused = client.maintenance()
-                            .alarm(AlarmRequest.newBuilder()
-                                    .setAction(AlarmAction.ACTIVATE)
-                                    .setMemberID(FENCE_ID)
-                                    .setAlarm(type)
-                                    .build());
-                }
+                fence(client);
             }
             assertThatThrownBy(() -> put(etcd)).hasMessageContaining("corrupt cluster");
             assertThat(giveUp(etcd, etcd).err()).contains("the same cluster");
@@ -94,6 +95,91 @@ class MigrationTest {
                     Tool.GARBOARD.run("migrate", "--from", etcd.endpoint(), "--to", copy.endpoint(), "--switch");
             assertThat(late.err()).contains("is not a migration target");
         }
+    }
+
+    /** Behind the fence of a killed attempt, a lease runs out and cannot be revoked. */
+    @Test
+    void aSwitchIsCompletedBesideAnOverdueLease() throws Exception {
+        try (ServerProcess source = ServerProcess.launch(ServerKind.firstUnderTest());
+                ServerProcess copy = Copies.prepare(ServerKind.firstUnderTest());
+                EtcdClient client = source.connect()) {
+            Copies.make(source, copy, directory);
+            long lease = client.lease()
+                    .leaseGrant(LeaseGrantRequest.newBuilder().setTTL(10).build())
+                    .getID();
+            var unused = client.kv()
+                    .put(PutRequest.newBuilder()
+                            .setKey(ByteString.copyFromUtf8("held"))
+                            .setLease(lease)
+                            .build());
+            fence(client);
+            LeaseTimeToLiveRequest request =
+                    LeaseTimeToLiveRequest.newBuilder().setID(lease).build();
+            Await.until(
+                    Duration.ofMinutes(2),
+                    source::logTail,
+                    () -> client.lease().leaseTimeToLive(request).getTTL() < 0);
+            Etcdctl.Result result = switchOver(source, copy);
+            assertThat(result.out()).as(result.err()).contains("takes no writes any more");
+        }
+    }
+
+    private static void fence(EtcdClient client) {
+        for (AlarmType type : List.of(AlarmType.NOSPACE, AlarmType.CORRUPT)) {
+            var unused = client.maintenance()
+                    .alarm(AlarmRequest.newBuilder()
+                            .setAction(AlarmAction.ACTIVATE)
+                            .setMemberID(FENCE_ID)
+                            .setAlarm(type)
+                            .build());
+        }
+    }
+
+    /** Both are copies of the source, and neither knows of the other. */
+    @Test
+    void aSecondCopyNeitherLiftsTheFenceNorTakesOver() throws Exception {
+        try (ServerProcess etcd = ServerProcess.launch(ServerKind.ETCD);
+                ServerProcess copy = Copies.prepare(ServerKind.ETCD);
+                ServerProcess second = Copies.prepare(ServerKind.ETCD)) {
+            Copies.make(etcd, copy, directory);
+            Copies.make(etcd, second, Files.createDirectory(directory.resolve("second")));
+            assertThat(switchOver(etcd, copy).out()).contains("takes no writes any more");
+            assertThat(switchOver(etcd, second).err()).contains("has switched to cluster");
+            assertThat(giveUp(etcd, second).err()).contains("has switched to cluster");
+            assertThatThrownBy(() -> put(etcd)).hasMessageContaining("corrupt cluster");
+        }
+    }
+
+    /** Nothing can copy a password, so the change would be lost. */
+    @Test
+    void aNewUserPreventsTheSwitchEvenWithoutAuthentication() throws Exception {
+        try (ServerProcess etcd = ServerProcess.launch(ServerKind.ETCD);
+                ServerProcess copy = Copies.prepare(ServerKind.firstUnderTest())) {
+            Copies.make(etcd, copy, directory);
+            addUser(etcd, "ann");
+            assertThat(switchOver(etcd, copy).err()).contains("users or roles");
+            put(etcd);
+        }
+    }
+
+    private static void addUser(ServerProcess server, String name) throws Exception {
+        Etcdctl etcdctl = new Etcdctl(server.endpoint());
+        etcdctl.insist("user", "add", name, "--no-password");
+        etcdctl.insist("role", "add", name);
+        etcdctl.insist("role", "grant-permission", name, "read", name);
+        etcdctl.insist("user", "grant-role", name, name);
+    }
+
+    private static void revokeAll(ServerProcess server) throws Exception {
+        try (EtcdClient client = server.connect()) {
+            for (long id : leases(client)) {
+                var unused = new Etcdctl(server.endpoint()).run("lease", "revoke", Long.toHexString(id));
+            }
+        }
+    }
+
+    private static Etcdctl.Result switchOver(ServerProcess from, ServerProcess to) throws Exception {
+        return Tool.GARBOARD.run("migrate", "--from", from.endpoint(), "--to", to.endpoint(), "--switch");
     }
 
     private static void put(ServerProcess server) {
@@ -128,7 +214,16 @@ class MigrationTest {
                     assertThat(revision(next)).isEqualTo(last + 1);
                     assertThat(leases(next)).isEqualTo(leases(old));
                 }
+                compareHeldLeases(old, next, clients.promises());
                 compare(old, next, last, clients);
+                for (String command : List.of("user list", "user get ann --detail", "role list", "auth status")) {
+                    assertThat(new Etcdctl(to.endpoint())
+                                    .insist(command.split(" ", -1))
+                                    .out())
+                            .isEqualTo(new Etcdctl(from.endpoint())
+                                    .insist(command.split(" ", -1))
+                                    .out());
+                }
             }
         }
     }
@@ -200,6 +295,25 @@ class MigrationTest {
                 .isTrue());
         // Short ones have ended since, where they can.
         assertThat(leases(old)).containsAll(leases(next));
+    }
+
+    /** Each has the same TTL and keys on both sides, and lasts as long as its holder was told. */
+    private static void compareHeldLeases(EtcdClient old, EtcdClient next, Map<Long, Long> promises) {
+        assertThat(promises).isNotEmpty();
+        promises.forEach((id, untilNanos) -> {
+            LeaseTimeToLiveRequest request =
+                    LeaseTimeToLiveRequest.newBuilder().setID(id).setKeys(true).build();
+            LeaseTimeToLiveResponse expected = old.lease().leaseTimeToLive(request);
+            LeaseTimeToLiveResponse found = next.lease().leaseTimeToLive(request);
+            long promisedSeconds = TimeUnit.NANOSECONDS.toSeconds(untilNanos - System.nanoTime());
+            if (promisedSeconds > 0) {
+                assertThat(found.getGrantedTTL()).as("the TTL of lease %s", id).isEqualTo(expected.getGrantedTTL());
+                assertThat(found.getKeysList())
+                        .as("the keys of lease %s", id)
+                        .containsExactlyInAnyOrderElementsOf(expected.getKeysList());
+                assertThat(found.getTTL()).as("what is left of lease %s", id).isGreaterThanOrEqualTo(promisedSeconds);
+            }
+        });
     }
 
     private static HashKVResponse hash(EtcdClient client, long revision) {
