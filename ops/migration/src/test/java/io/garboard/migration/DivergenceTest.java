@@ -15,7 +15,7 @@ final class DivergenceTest {
     @ParameterizedTest
     @CsvSource({"0, false, false", "1, false, false", "2, false, false", "1, true, false", "0, false, true"})
     void aLeaseThatExpiredInTheTargetIsReported(int laterWrites, boolean compacted, boolean whileFollowing)
-            throws IOException {
+            throws Exception {
         FakeEtcd source = new FakeEtcd(1);
         source.leases.add(7L);
         source.put("leased", "x", 7);
