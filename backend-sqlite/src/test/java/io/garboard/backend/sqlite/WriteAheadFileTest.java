@@ -1,10 +1,7 @@
 package io.garboard.backend.sqlite;
 
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import java.nio.file.StandardCopyOption;
-import java.util.concurrent.CountDownLatch;
-import java.io.IOException;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.garboard.spi.storage.ReadView;
 import io.garboard.spi.storage.RowCursor;
@@ -14,12 +11,15 @@ import io.garboard.spi.storage.StorageException;
 import io.garboard.spi.storage.StorageFiles;
 import io.garboard.spi.storage.Table;
 import io.garboard.spi.storage.WriteBatch;
+import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -72,7 +72,8 @@ class WriteAheadFileTest {
     }
 
     /** Closes each view only after it has opened the next. */
-    private static int readWithoutAPause(StateMachineStorage storage, CountDownLatch started, AtomicBoolean stop) throws StorageException {
+    private static int readWithoutAPause(StateMachineStorage storage, CountDownLatch started, AtomicBoolean stop)
+            throws StorageException {
         int views = 0;
         ReadView view = storage.openReadView();
         started.countDown();
