@@ -47,7 +47,7 @@ record LostWal(
             throw new UnusableDataException(
                     "WAL is corrupt: " + finding + ". It is repaired at the first start at which all other members"
                             + " respond; " + e.getMessage() + ". If that does not change, remove this member and add it"
-                            + " again with an empty data directory, or restore a backup. If the other members are lost, and the WAL is only older than the backend, start it once with --force-new-cluster and without --self-managed",
+                            + " again with an empty data directory, or restore a backup. If the other members are lost, and the WAL is only cut short or older than the backend, start it once with --force-new-cluster and without --self-managed",
                     e);
         }
         LOG.error(

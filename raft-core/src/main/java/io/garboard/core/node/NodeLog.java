@@ -5,6 +5,7 @@ import io.garboard.core.raft.EntryType;
 import io.garboard.core.raft.HardState;
 import io.garboard.core.raft.LogPosition;
 import io.garboard.core.wal.DamagedLog;
+import io.garboard.core.wal.ShortSegment;
 import io.garboard.core.wal.UnusableDataException;
 import io.garboard.core.wal.WalCorruptException;
 import io.garboard.core.wal.WalEnvironment;
@@ -109,6 +110,16 @@ public record NodeLog(WriteAheadLog log, boolean wasRepaired) {
         // A crash during a snapshot install can leave the WAL behind. The backend is then exactly at the snapshot.
         boolean mayBeBehind = applied.equals(stateMachine.snapshotAheadOfLog());
         LostWal lost = new LostWal(environment, directory, identity, options, stateMachine, peers);
+        ShortSegment last = new ShortSegment(environment.disk(), directory, options);
+        WalCorruptException cut = last.find();
+        if (cut != null && lost.isRepairable()) {
+            return lost.replace(cut.finding());
+        } else if (cut != null) {
+            if (hasOtherVoters(stateMachine) || stateMachine.membership().isLearner(identity.memberId())) {
+                throw cut;
+            }
+            continueAfter(cut, last, stateMachine);
+        }
         try {
             WriteAheadLog log = WriteAheadLog.open(environment, directory, identity, options);
             if (!isBehind(log, applied) || mayBeBehind || !lost.isRepairable()) {
@@ -141,6 +152,18 @@ public record NodeLog(WriteAheadLog log, boolean wasRepaired) {
             WriteAheadLog.replace(environment, directory, identity, options, rest);
             return new NodeLog(WriteAheadLog.open(environment, directory, identity, options), true);
         }
+    }
+
+    /** Accepts a WAL that was cut short. Without another voter, what is left is the most complete state there is. */
+    private static void continueAfter(WalCorruptException cut, ShortSegment last, StateMachine stateMachine)
+            throws IOException {
+        if (!stateMachine.prepareToOutrunWal()) {
+            throw cut;
+        }
+        LOG.error(
+                "WAL is corrupt, check the disk: {}. Starting on the rest, and keeping the WAL as a copy: later writes may be missing",
+                cut.finding());
+        last.extend();
     }
 
     /** Resets the WAL to start after an installed snapshot, if a crash interrupted the install before that step. */
@@ -317,6 +340,11 @@ public record NodeLog(WriteAheadLog log, boolean wasRepaired) {
             StateMachine state,
             byte[] change)
             throws IOException {
+        ShortSegment last = new ShortSegment(environment.disk(), logDirectory, options);
+        WalCorruptException cut = last.find();
+        if (cut != null) {
+            continueAfter(cut, last, state);
+        }
         try (WriteAheadLog log =
                 openAlone(environment, logDirectory, identity, options.withSmallSegments(), state.applied())) {
             LogPosition snapshot = state.snapshotAheadOfLog();

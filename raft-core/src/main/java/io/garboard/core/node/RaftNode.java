@@ -85,6 +85,11 @@ public final class RaftNode implements Node {
                 StateMachine stateMachine,
                 List<byte[]> bootstrapEntries)
                 throws IOException;
+
+        /** Returns the options with which {@link #start} opens the WAL, if it is given these. */
+        default WalOptions effective(WalOptions logOptions) {
+            return logOptions;
+        }
     }
 
     /**

@@ -22,9 +22,11 @@ final class Recovery {
     private final Path directory;
     private final WalIdentity identity;
     private final InMemoryLog image;
+    private final boolean isReadOnly;
     private final List<Segment> segments = new ArrayList<>();
 
-    private Recovery(Disk disk, Path directory, WalIdentity identity, InMemoryLog image) {
+    private Recovery(Disk disk, Path directory, WalIdentity identity, InMemoryLog image, boolean isReadOnly) {
+        this.isReadOnly = isReadOnly;
         this.disk = disk;
         this.directory = directory;
         this.identity = identity;
@@ -33,7 +35,7 @@ final class Recovery {
 
     /** Replays the segments since the WAL's last reset into {@code image}, and returns them in order. */
     static List<Segment> run(Disk disk, Path directory, WalIdentity identity, InMemoryLog image) throws IOException {
-        Recovery recovery = new Recovery(disk, directory, identity, image);
+        Recovery recovery = new Recovery(disk, directory, identity, image, false);
         try {
             recovery.recover();
         } catch (IOException | RuntimeException e) {
@@ -43,6 +45,18 @@ final class Recovery {
             throw e;
         }
         return recovery.segments;
+    }
+
+    /** Replays the segments like {@link #run}, but leaves a torn write in place. */
+    static void verify(Disk disk, Path directory, WalIdentity identity, InMemoryLog image) throws IOException {
+        Recovery recovery = new Recovery(disk, directory, identity, image, true);
+        try {
+            recovery.recover();
+        } finally {
+            for (Segment segment : recovery.segments) {
+                segment.close();
+            }
+        }
     }
 
     static List<String> segmentNames(Disk disk, Path directory) throws IOException {
@@ -162,6 +176,9 @@ final class Recovery {
         if (isCorrupt(buffer, end, segment.header().salt())) {
             throw new WalCorruptException(
                     segment.path(), segment.end(), "a record is unreadable, although it was fsynced before later ones");
+        }
+        if (isReadOnly) {
+            return;
         }
         LOG.warn(
                 "truncated a torn write at the end of the WAL: file={} offset={} lastIndex={}",

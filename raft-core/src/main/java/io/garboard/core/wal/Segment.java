@@ -23,6 +23,9 @@ final class Segment implements Closeable {
     private final DiskFile file;
     private final Header header;
     private final long capacity;
+    /** The file's size, which exceeds the capacity once the segment has grown. */
+    private long fileBytes;
+
     private long end;
     private long durable;
     private int checksum;
@@ -33,6 +36,7 @@ final class Segment implements Closeable {
         this.file = file;
         this.header = header;
         this.capacity = file.size();
+        this.fileBytes = capacity;
         this.end = Header.BYTES;
         this.durable = Header.BYTES;
         this.checksum = header.checksum();
@@ -169,6 +173,13 @@ final class Segment implements Closeable {
     /** Returns whether a frame of this size fits. The first frame always fits, because the file may grow for it. */
     boolean hasRoomFor(long frameBytes) {
         return end == Header.BYTES || end + frameBytes <= capacity;
+    }
+
+    /** Extends the file if a frame of this size would end beyond it. See {@link ShortSegment}. */
+    void reserve(long frameBytes, WalOptions options) throws IOException {
+        if (end + frameBytes > fileBytes) {
+            fileBytes = ShortSegment.extend(file, end + frameBytes, options);
+        }
     }
 
     /**

@@ -72,6 +72,7 @@ final class SegmentChain implements Closeable {
     /** Rewrites the last segment to a new file. Rewriting in place could corrupt its durable part in a crash. */
     private void rewriteLastSegment() throws IOException {
         Unpublished copy = prepare(last().header());
+        copy.segment().reserve(last().end() - Segment.Header.BYTES, options);
         copy.segment().copyFrames(last());
         copy.segment().fsync();
         publish(copy);

@@ -9,9 +9,10 @@ public final class WalCorruptException extends IOException {
     private static final long serialVersionUID = 1L;
 
     private static final String REMEDY =
-            "Acknowledged writes may be missing, so this member must not continue. Restore the"
-                    + " data directory from a backup; or, if the other members are a majority, remove this"
-                    + " member from the cluster, empty its data directory and add it again as a new member.";
+            "Acknowledged writes may be missing, so this member must not continue. If its cluster has a quorum without"
+                    + " it, remove this member from the cluster, empty its data directory and add it again as a new member."
+                    + " Otherwise restore a backup, which loses the writes since then, or keep what the backend has with"
+                    + " garboard snapshot restore DATA-DIR --skip-hash-check.";
 
     private final String finding;
 

@@ -32,6 +32,7 @@ public final class WriteAheadLog implements LogReader, Closeable {
     private static final int STAGING_BYTES_KEPT = 4 << 20;
 
     private final WalIdentity identity;
+    private final WalOptions options;
     private final RandomGenerator random;
     private final Closeable lock;
     private final InMemoryLog image;
@@ -49,6 +50,7 @@ public final class WriteAheadLog implements LogReader, Closeable {
         Disk disk = environment.disk();
         disk.createDirectories(directory);
         this.identity = identity;
+        this.options = options;
         this.random = environment.random();
         this.image = new InMemoryLog(options.cacheBytes());
         this.segments = new SegmentChain(environment, directory, options);
@@ -110,6 +112,17 @@ public final class WriteAheadLog implements LogReader, Closeable {
         }
     }
 
+    /** Returns whether the WAL is intact and has every entry from the first on. Changes nothing on disk. */
+    public static boolean hasAllEntries(Disk disk, Path directory, WalIdentity identity) throws IOException {
+        InMemoryLog image = new InMemoryLog(0);
+        try {
+            Recovery.verify(disk, directory, identity, image);
+        } catch (WalCorruptException e) {
+            return false;
+        }
+        return image.firstIndex() == 1 && image.state().missing().index() <= image.lastIndex();
+    }
+
     /**
      * Creates a WAL that starts after {@code start}.
      *
@@ -142,6 +155,12 @@ public final class WriteAheadLog implements LogReader, Closeable {
             WalEnvironment environment, Path directory, WalIdentity identity, WalOptions options) throws IOException {
         WriteAheadLog log = new WriteAheadLog(environment, directory, identity, options);
         try {
+            ShortSegment last = new ShortSegment(environment.disk(), directory, options);
+            WalCorruptException cut = last.find();
+            if (cut != null) {
+                throw cut;
+            }
+            last.extend();
             log.segments.recovered(Recovery.run(environment.disk(), directory, identity, log.image));
         } catch (IOException | RuntimeException e) {
             log.close();
@@ -254,7 +273,9 @@ public final class WriteAheadLog implements LogReader, Closeable {
     /** Writes one frame, without an fsync. */
     @SuppressWarnings("NonAtomicVolatileUpdate") // only the WAL's thread writes
     private void writeFrame(Segment segment, List<Entry> entries, HardState state, LogPosition end) throws IOException {
-        long bytes = Frame.sizeOf(entries, state) + Segment.BLOCK_BYTES;
+        long frameBytes = Frame.sizeOf(entries, state);
+        segment.reserve(frameBytes, options);
+        long bytes = frameBytes + Segment.BLOCK_BYTES;
         if (bytes > staging.capacity() || staging.capacity() > STAGING_BYTES_KEPT) {
             int size = Math.toIntExact(Math.max(bytes, STAGING_BYTES));
             staging = ByteBuffer.allocateDirect(Integer.highestOneBit(size - 1) << 1);

@@ -15,6 +15,7 @@ import io.garboard.core.member.state.MemberConfig;
 import io.garboard.core.member.state.MemberEnvironment;
 import io.garboard.core.member.state.MemberObservers;
 import io.garboard.core.membership.CommandFormat;
+import io.garboard.core.node.FixedWalStarter;
 import io.garboard.core.node.NodeConfig;
 import io.garboard.core.node.RaftNode;
 import io.garboard.core.peer.PeerNetwork;
@@ -125,13 +126,9 @@ final class TestMember {
                 () -> System.nanoTime() + skippedNanos.get(),
                 real.random(),
                 real.disk(),
-                (config, environment, directory, options, stateMachine, founding) -> RaftNode.start(
-                        config,
-                        environment,
-                        directory,
-                        new WalOptions(8 << 10, 4 << 10, options.cacheBytes(), options.fsync()),
-                        stateMachine,
-                        founding),
+                new FixedWalStarter(
+                        options -> new WalOptions(8 << 10, 4 << 10, options.cacheBytes(), options.fsync()),
+                        RaftNode::start),
                 real.wallClock(),
                 network,
                 this::toldToStop,

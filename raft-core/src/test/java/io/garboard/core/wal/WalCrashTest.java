@@ -69,8 +69,9 @@ class WalCrashTest {
             Arrays.fill(torn, tear, torn.length, (byte) 0);
             fixture.disk.overwrite(segment, torn);
             assertCutAndUsable(segment);
+            // No crash shortens a preallocated file.
             fixture.disk.overwrite(segment, Arrays.copyOf(whole, tear));
-            assertCutAndUsable(segment);
+            assertThatThrownBy(fixture::open).hasMessageContaining("the file was cut short");
         }
     }
 
@@ -120,7 +121,7 @@ class WalCrashTest {
                 assertThat(e)
                         .hasMessageContaining(segment.toString())
                         .hasMessageContaining("at byte")
-                        .hasMessageContaining("Restore the data directory from a backup")
+                        .hasMessageContaining("restore a backup, which loses the writes since then")
                         .hasMessageContaining("add it again as a new member");
             }
             fixture.disk.killProcess();

@@ -7,6 +7,7 @@ import io.garboard.core.member.state.MemberConfig;
 import io.garboard.core.member.state.MemberEnvironment;
 import io.garboard.core.member.state.MemberObservers;
 import io.garboard.core.membership.CommandFormat;
+import io.garboard.core.node.FixedWalStarter;
 import io.garboard.core.node.NodeDriver;
 import io.garboard.core.peer.Survey;
 import io.garboard.core.peer.wire.ManagedStatus;
@@ -144,10 +145,11 @@ abstract class ManagedLife implements SimulatedThreads.Planner {
                 simulation.schedule::nowNanos,
                 new RandomAdapter(machine.random.split()),
                 machine.disk,
-                (config, environment, directory, options, state, founding) -> {
-                    node = NodeDriver.open(config, environment, directory, WAL_OPTIONS, state, founding);
-                    return node.node();
-                },
+                new FixedWalStarter(
+                        options -> WAL_OPTIONS, (config, environment, directory, options, state, founding) -> {
+                            node = NodeDriver.open(config, environment, directory, options, state, founding);
+                            return node.node();
+                        }),
                 () -> simulation.schedule.nowNanos() / MILLI,
                 network,
                 reason -> {

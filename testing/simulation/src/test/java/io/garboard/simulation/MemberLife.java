@@ -12,6 +12,7 @@ import io.garboard.core.member.bootstrap.MemberStorage;
 import io.garboard.core.member.state.MemberConfig;
 import io.garboard.core.member.state.MemberEnvironment;
 import io.garboard.core.member.state.MemberObservers;
+import io.garboard.core.node.FixedWalStarter;
 import io.garboard.core.node.NodeConfig;
 import io.garboard.core.node.NodeDriver;
 import io.garboard.core.node.NodeEnvironment;
@@ -80,7 +81,7 @@ final class MemberLife implements SimulatedThreads.Planner {
                 member.clock::nanos,
                 new RandomAdapter(member.random.split()),
                 member.disk,
-                life::openNode,
+                new FixedWalStarter(options -> simulation.memberSettings.log(), life::openNode),
                 () -> simulation.schedule.nowNanos() / 1_000_000,
                 life.peers,
                 reason -> life.removed = true,
@@ -132,7 +133,7 @@ final class MemberLife implements SimulatedThreads.Planner {
                 config,
                 environment,
                 directory,
-                simulation.memberSettings.log(),
+                options,
                 new WatchedState(
                         state, batch -> simulation.upgrade.check(member.id, batch), this::applied, this::installed),
                 founding);

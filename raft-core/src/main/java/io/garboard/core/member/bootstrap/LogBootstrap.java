@@ -119,7 +119,7 @@ public final class LogBootstrap {
         NodeLog.forceNewCluster(
                 new WalEnvironment(environment.disk(), environment.random()),
                 config.walDirectory(),
-                options(config),
+                environment.nodes().effective(options(config)),
                 new WalIdentity(config.node().clusterId(), config.node().memberId()),
                 machine,
                 change.toByteArray());
