@@ -4,8 +4,10 @@ package io.garboard.backup;
  * A backup history in the store that this cluster does not descend from, such as another cluster's.
  *
  * @param isAhead whether this cluster wrote those backups, and then lost some of its writes by reverting to older data
+ * @param hasLaterRevision whether those backups end at a later revision than this cluster's timeline begins with
  */
-public record OtherLineage(String timeline, String description, String ownTimeline, boolean isAhead) {
+public record OtherLineage(
+        String timeline, String description, String ownTimeline, boolean isAhead, boolean hasLaterRevision) {
 
     static OtherLineage of(Catalog catalog, String timeline, String own, long clusterId) {
         StoredLineage other = catalog.lineage(timeline);
@@ -18,6 +20,8 @@ public record OtherLineage(String timeline, String description, String ownTimeli
                         .allMatch(file -> theirs.includes(file)
                                 ? file.revision() < end.revision()
                                 : !file.time().isBefore(end.time()));
-        return new OtherLineage(timeline, other.describe(), own, isAhead);
+        boolean hasLaterRevision = catalog.files().stream()
+                .anyMatch(file -> file.timeline().equals(own) && file.revision() < end.revision());
+        return new OtherLineage(timeline, other.describe(), own, isAhead, hasLaterRevision);
     }
 }

@@ -50,11 +50,6 @@ public enum ProblemCode {
             5,
             "troubleshooting.md#requests-fail",
             "Check this member's connection to the leader, its disk and its CPU limit."),
-    LOOP_STALLED(
-            Severity.URGENT,
-            0,
-            "troubleshooting.md#a-loop-is-stalled",
-            "Check the member's disk and CPU limit. If they are healthy, take a thread dump with kill -QUIT, and restart the member."),
     CLIENTS_REJECTED(Severity.URGENT, 0, "troubleshooting.md#requests-fail", "Correct what the error names."),
     NOSPACE_ALARM(
             Severity.URGENT,
@@ -86,6 +81,12 @@ public enum ProblemCode {
             0,
             "troubleshooting.md#disk-full",
             "Enlarge the volume, or remove other files from it. Do not delete the member's files."),
+    // Listed after a full volume, of which it is a symptom.
+    LOOP_STALLED(
+            Severity.URGENT,
+            0,
+            "troubleshooting.md#a-loop-is-stalled",
+            "Check the member's disk, its free space and its CPU limit. If they are healthy, take a thread dump with kill -QUIT, and restart the member."),
     KEY_SERVICE_DOWN(
             Severity.URGENT,
             0,
@@ -129,6 +130,11 @@ public enum ProblemCode {
             0,
             "disaster-recovery.md#a-disk-was-rolled-back",
             "If a backup or the original directory has later writes, restore that. Otherwise restart the API servers, whose caches may be ahead. Then delete the kept WAL, which garboard inspect lists, to end this warning."),
+    CLIENT_AHEAD(
+            Severity.WARNING,
+            0,
+            "disaster-recovery.md#after-a-restore-without-a-revision-bump",
+            "If the cluster was restored or rolled back, restart the API servers, and then their clients, such as controllers and kubelets: their caches have the later state."),
     BACKUP_FAILING(
             Severity.WARNING,
             3,

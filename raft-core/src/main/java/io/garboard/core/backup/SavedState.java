@@ -37,7 +37,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongConsumer;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
@@ -206,6 +208,19 @@ public final class SavedState implements Closeable {
             }
         });
         return live.size();
+    }
+
+    /** Returns whether any revision has a key that matches. */
+    public boolean hasKey(Predicate<ByteString> matches) throws IOException {
+        AtomicBoolean found = new AtomicBoolean();
+        KeyValueRow fields = new KeyValueRow();
+        database.read(Tables.KEY.name(), (key, value) -> {
+            if (!found.get()) {
+                var unused = revision(fields, key, bytes(value));
+                found.set(matches.test(ByteString.copyFrom(fields.key())));
+            }
+        });
+        return found.get();
     }
 
     /** Parses a row into {@code fields}, and returns its main revision. Throws if the row is corrupt. */

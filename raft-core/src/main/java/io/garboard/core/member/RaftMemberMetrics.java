@@ -12,6 +12,7 @@ import io.garboard.core.mvcc.MvccCounters;
 import io.garboard.core.node.NodeStatus;
 import io.garboard.core.node.RaftNode;
 import io.garboard.core.raft.LeadershipMove;
+import io.garboard.core.service.FutureWatch;
 import io.garboard.core.service.MemberMetric;
 import io.garboard.core.service.MemberMetrics;
 import io.garboard.core.service.PrefixUse;
@@ -122,6 +123,11 @@ final class RaftMemberMetrics implements MemberMetrics {
             case LOG_REPAIRED -> node.status().logRepaired() ? 1 : 0;
             case LOG_LACKS_ENTRIES -> node.status().lacksEntries() ? 1 : 0;
         };
+    }
+
+    @Override
+    public List<FutureWatch> futureWatches() {
+        return state.hub().counters().futureWatches();
     }
 
     @Override

@@ -1,7 +1,11 @@
 package io.garboard.core.watch;
 
+import io.garboard.core.service.FutureWatch;
 import io.garboard.core.task.HeapBudget;
 import io.garboard.core.task.HeapBudget.Part;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 
@@ -17,6 +21,8 @@ public final class WatchCounters {
     final LongAdder events = new LongAdder();
     final LongAdder pendingEvents = new LongAdder();
     final AtomicLong pendingBytes = new AtomicLong();
+
+    final Map<Watcher, FutureWatch> futureWatches = new ConcurrentHashMap<>();
 
     private final HeapBudget heap;
 
@@ -37,6 +43,10 @@ public final class WatchCounters {
     /** Watchers that read history because they started in the past or have fallen behind. */
     public long slowWatchers() {
         return slowWatchers.sum();
+    }
+
+    public List<FutureWatch> futureWatches() {
+        return List.copyOf(futureWatches.values());
     }
 
     /** Returns the total number of events handed to the transport. */

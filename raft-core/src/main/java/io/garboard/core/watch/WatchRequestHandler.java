@@ -118,6 +118,9 @@ final class WatchRequestHandler {
                 .setCreated(true)
                 .build());
         Watcher watcher = watchers.add(stream, id, range, request, next, next > dispatcher.revision());
+        if (start > now + 1) {
+            watchers.addFuture(watcher, request.getKey());
+        }
         if (watcher.progressNotify) {
             progress.start(stream);
         }

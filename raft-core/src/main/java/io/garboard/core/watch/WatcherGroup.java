@@ -1,6 +1,8 @@
 package io.garboard.core.watch;
 
+import com.google.protobuf.ByteString;
 import io.garboard.core.mvcc.KeyRange;
+import io.garboard.core.service.FutureWatch;
 import io.garboard.core.watch.Watcher.State;
 import io.garboard.etcd.rpc.WatchCreateRequest;
 import java.util.ArrayList;
@@ -26,6 +28,7 @@ final class WatcherGroup {
     private final WatchCounters counters;
     private int size;
     private long heapBytes;
+    private long futureId;
 
     WatcherGroup(WatchCounters counters) {
         this.counters = counters;
@@ -93,6 +96,12 @@ final class WatcherGroup {
         return watcher;
     }
 
+    /** Lists the watcher among {@link WatchCounters#futureWatches} until it is removed. */
+    void addFuture(Watcher watcher, ByteString key) {
+        String address = watcher.stream.context.caller().address();
+        counters.futureWatches.put(watcher, new FutureWatch(++futureId, address, key, watcher.startRevision));
+    }
+
     private RangeWatchers of(KeyRange range) {
         if (range.isSingle()) {
             return keys.computeIfAbsent(range, RangeWatchers::new);
@@ -112,6 +121,7 @@ final class WatcherGroup {
         }
         setState(watcher, State.CANCELED);
         counters.watchers.decrement();
+        counters.futureWatches.remove(watcher);
         size--;
         heapBytes -= heapBytes(watcher.range.range);
         if (--watcher.range.size == 0) {

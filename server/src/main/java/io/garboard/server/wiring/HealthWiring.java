@@ -16,6 +16,7 @@ import io.garboard.etcd.rpc.MemberListRequest;
 import io.garboard.health.BackupCheck;
 import io.garboard.health.Check;
 import io.garboard.health.DriftCheck;
+import io.garboard.health.FutureWatchCheck;
 import io.garboard.health.MemberCheck;
 import io.garboard.health.MetricCheck;
 import io.garboard.health.MetricReader;
@@ -159,6 +160,9 @@ final class HealthWiring implements AutoCloseable {
                 member.metrics(),
                 response -> member.cluster().memberList(RequestContext.INTERNAL, linearizable, response),
                 System::nanoTime));
+        add(new FutureWatchCheck(
+                member.metrics(), config.core().kubernetes().andWellKnown(), response -> member.cluster()
+                        .memberList(RequestContext.INTERNAL, linearizable, response)));
         add(new DriftCheck(peers::reportsByName));
         List<Fact> settings =
                 ComparedSettings.of(member.metrics().value(MemberMetric.QUOTA_BYTES), encryption, backup.config());

@@ -18,7 +18,7 @@ enum PrintedStep {
     SHORTEN_LIST("gone for good out of every member's initial-cluster"),
     EXTEND_LIST("add them to every member's initial-cluster"),
     REMOVE_SETTINGS("Remove ([a-z -]+) from every member"),
-    RESTORE_LINEAGE("To get them back, set (restore: \\{.*?})"),
+    RESTORE_LINEAGE("To get the later writes back, set (restore: \\{.*?})"),
     SUPERSEDE_LINEAGE("garboard backup supersede .*?--timeline (\\w+) --by (\\w+)");
 
     final Pattern words;

@@ -47,6 +47,11 @@ public interface MemberMetrics {
         return Map.of();
     }
 
+    /** Returns the open watches that started in the future, even if the member has reached their revision since. */
+    default List<FutureWatch> futureWatches() {
+        return List.of();
+    }
+
     default WalFsyncs fsyncs() {
         return WalFsyncs.NONE;
     }

@@ -40,18 +40,22 @@ public record BackupStoreCheck(BackupTask task, boolean selfManaged, Supplier<St
         String supersede = "run garboard backup supersede --backup-config FILE --timeline " + other.timeline()
                 + " --by " + other.ownTimeline()
                 + ", which lets its backups expire. The member notices that within five minutes.";
+        String restart =
+                "the API servers have seen later revisions: restart them, and then their clients, unless that was done. ";
         if (!other.isAhead()) {
             return ProblemCode.BACKUP_STORE_SHARED
                     .of("The backup store holds another lineage, so no restore is automatic: " + other.description())
-                    .withNextStep(
-                            "If another cluster writes it, give that one a store of its own. Only if you do not need its writes, "
-                                    + supersede);
+                    .withNextStep((other.hasLaterRevision()
+                                    ? "If this cluster was restored from an earlier state of it, " + restart
+                                    : "")
+                            + "If another cluster writes it, give that one a store of its own. Only if you do not need its writes, "
+                            + supersede);
         }
         return ProblemCode.BACKUP_STORE_SHARED
                 .of(
                         "The backup store is ahead: it has later writes than the data that this cluster started on, as after a disk was rolled back. They are in "
                                 + other.description())
-                .withNextStep("To get them back, "
+                .withNextStep("If you keep this data, " + restart + "To get the later writes back, "
                         + (selfManaged
                                 ? "set " + Action.restoreOf(other.timeline()) + " on every member"
                                 : "stop every member, move its data aside, and run garboard backup restore --backup-config FILE --timeline "

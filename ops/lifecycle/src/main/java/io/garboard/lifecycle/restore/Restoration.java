@@ -5,6 +5,7 @@ import io.garboard.core.datadir.BackendOpener;
 import io.garboard.core.datadir.DataDir;
 import io.garboard.core.datadir.Swap;
 import io.garboard.core.member.bootstrap.LogBootstrap;
+import io.garboard.core.service.KubernetesPrefixes;
 import io.garboard.lifecycle.restore.StoppedDirectory.Purpose;
 import io.garboard.lifecycle.startup.Bootstrap;
 import io.garboard.lifecycle.startup.DirState;
@@ -50,6 +51,7 @@ public record Restoration(DataDir dir, BackendOpener backends, Bootstrap.Result 
                 try (SavedState state = member.state()) {
                     state.corruptionWarning().ifPresent(warnings);
                     splitWarning(member.voters()).ifPresent(warnings);
+                    bumpWarning(state, options).ifPresent(warnings);
                     return state.fill(backend, options.bumpRevisions(), leftBytes);
                 }
             });
@@ -70,6 +72,7 @@ public record Restoration(DataDir dir, BackendOpener backends, Bootstrap.Result 
                 // Without the hash check, only a scan of the rows can show that the snapshot is corrupt.
                 var unused = state.check();
             }
+            bumpWarning(state, options).ifPresent(warnings);
             return make(
                     options.bumpRevisions(),
                     (backend, work) -> state.fill(backend, options.bumpRevisions(), leftBytes));
@@ -87,6 +90,18 @@ public record Restoration(DataDir dir, BackendOpener backends, Bootstrap.Result 
                                 + " voting members, and the restored one has only this one, whatever"
                                 + " --initial-cluster the server is given later. Run this on several machines, and each becomes a cluster of its own."
                                 + " To restore them as one, give this command --name, --initial-advertise-peer-urls and the whole --initial-cluster")
+                : Optional.empty();
+    }
+
+    private static Optional<String> bumpWarning(SavedState state, Options options) throws IOException {
+        KubernetesPrefixes kubernetes = KubernetesPrefixes.DEFAULT.andWellKnown();
+        return options.bumpRevisions() == 0
+                        && state.hasKey(
+                                key -> kubernetes.contains(key) || key.equals(KubernetesPrefixes.COMPACTION_KEY))
+                ? Optional.of(
+                        "this is Kubernetes' data, and the revision is not bumped, so API servers that have seen a later state keep"
+                                + " serving it from their caches. Restore again with --bump-revision 1000000000 --mark-compacted, or"
+                                + " restart every API server, and then their clients")
                 : Optional.empty();
     }
 
