@@ -243,7 +243,7 @@ public record Swap(DataDir dir) {
             delete(dir.copy(number));
             dir.remove(Name.REPAIRS, Integer.toString(number));
         }
-        LOG.info("the repair is complete; deleted the copy of the corrupt data");
+        LOG.info("the repair is complete");
     }
 
     /** Moves a backend that was set aside as corrupt, and its WAL, back into use. Sets the current data aside. */

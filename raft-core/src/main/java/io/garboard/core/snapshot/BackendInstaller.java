@@ -113,6 +113,10 @@ public final class BackendInstaller {
     /** Completes any repair in progress. Call once the member's durable state has everything that it had before. */
     void completeRepair() throws IOException {
         if (repairing) {
+            if (!replaceable) {
+                // Keeps the corrupt backend: no other member can confirm that the WAL had all of its data.
+                dir.markers().clearRepairs();
+            }
             swap.repaired();
             rebuilding = false;
             repairing = false;

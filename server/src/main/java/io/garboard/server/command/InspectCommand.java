@@ -216,7 +216,9 @@ final class InspectCommand implements Callable<Integer> {
         } else if (step instanceof Step.Convert convert) {
             return "converts the backend from " + convert.from() + " to " + convert.to();
         } else if (step instanceof Step.Quarantine) {
-            return "sets the corrupt backend aside, and rebuilds it from the WAL and the other members";
+            return state.replaceable()
+                    ? "sets the corrupt backend aside, and rebuilds it from the WAL and the other members"
+                    : "sets the corrupt backend aside, and rebuilds it from the WAL, if that is intact";
         } else if (step instanceof Step.Salvage salvage) {
             return salvage.drop() ? "drops the corrupt rows, and starts" : "names the corrupt rows, and does not start";
         } else if (step instanceof Step.Wait wait) {

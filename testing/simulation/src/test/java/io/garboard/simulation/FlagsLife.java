@@ -162,8 +162,15 @@ final class FlagsLife extends ManagedLife implements StoreBackups.Host {
             MemberStorage storage = startup.open(plan);
             result = ClusterBootstrap.of(config, plan, machine.dir, network.directory());
             startMember(config.core().member(result.identity(), result.settings(), machine.dir.wal()), storage);
-        } catch (StorageException e) {
-            throw new Violation(machine.name + " cannot open its backend", e);
+        } catch (IOException | StorageException e) {
+            if (!startup.recovers(e)) {
+                throw e instanceof IOException io ? io : new IOException(e.getMessage(), e);
+            } else if (managed == null) {
+                start(startup.next());
+            } else {
+                await(managed, this::start);
+            }
+            return;
         }
         startup.started();
         machine.disk.cancelCrash();

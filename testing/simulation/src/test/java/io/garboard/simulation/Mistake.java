@@ -8,6 +8,7 @@ import static io.garboard.simulation.Violation.require;
 import io.garboard.console.wire.Finding;
 import io.garboard.health.ProblemCode;
 import io.garboard.lifecycle.selfmanaged.Waiting;
+import io.garboard.lifecycle.startup.DirState;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collections;
@@ -355,6 +356,70 @@ enum Mistake {
         }
     },
 
+    /** Nothing is left to restore, so the operator can only start empty. */
+    ALL_WALS_AND_BACKUPS_LOST(1, 3, SELF_MANAGED, KUBEADM) {
+        @Override
+        void make(OperatorSimulation world) throws IOException {
+            ALL_WALS_LOST.make(world);
+            world.owed.clear();
+            world.replaceBucket();
+        }
+    },
+
+    /** One power cut damages every backend. A WAL that begins with the first entry still has every write. */
+    ALL_BACKENDS_DAMAGED(1, 3, PLAIN, SELF_MANAGED, KUBEADM) {
+        @Override
+        void make(OperatorSimulation world) throws IOException {
+            ALL_RESTART.make(world);
+            boolean hasWholeWals = true;
+            for (ManagedMachine machine : world.machines) {
+                hasWholeWals &= DirState.inspect(machine.dir).walFromStart();
+            }
+            if (!hasWholeWals && world.kind == PLAIN) {
+                // Without backups, no step leads back to the data.
+                return;
+            } else if (!hasWholeWals) {
+                owesOnlyBackups(world);
+            }
+            world.machines.forEach(machine -> machine.site.current().makeUnreadable());
+        }
+    },
+
+    /** No WAL begins with the first entry. */
+    ALL_BACKENDS_DAMAGED_AFTER_A_RESTORE(1, 3, SELF_MANAGED, KUBEADM) {
+        @Override
+        void make(OperatorSimulation world) throws IOException {
+            String setting = goBack(world);
+            world.setups.forEach(setup -> setup.set("restore", setting));
+            awaitRestored(world);
+            world.setups.forEach(setup -> setup.set("restore", null));
+            world.runFor(REPORTED_WITHIN);
+            world.keepAllWrites();
+            ALL_BACKENDS_DAMAGED.make(world);
+        }
+    },
+
+    /** Every firewall rejects the peer port. It happens when the machines are installed. */
+    NETWORK_CLOSED_FROM_THE_START(2, 3, PLAIN, SELF_MANAGED) {
+        @Override
+        void make(OperatorSimulation world) {}
+    },
+
+    /** {@code kubeadm reset} on every node, and {@code kubeadm init} on the first. The backups stay. */
+    RESET_FOR_A_NEW_CLUSTER(1, 3, KUBEADM) {
+        @Override
+        void make(OperatorSimulation world) {
+            Setup first = world.setups.get(0);
+            world.except(first).forEach(world::lose);
+            world.admin.empty(first);
+            first.setList(Setup.list(List.of(first)));
+            first.existing = false;
+            world.discarded.addAll(world.owed);
+            world.owed.clear();
+            world.owesLaterWrites = false;
+        }
+    },
+
     RESTORE_WITH_A_MACHINE_GONE(2, 3, SELF_MANAGED, KUBEADM) {
         @Override
         void make(OperatorSimulation world) {
@@ -660,6 +725,7 @@ enum Mistake {
     }
 
     private static String goBack(OperatorSimulation world) {
+        world.acceptsLoss = true;
         owesOnlyBackups(world);
         return "{id: " + newId(world) + "}";
     }

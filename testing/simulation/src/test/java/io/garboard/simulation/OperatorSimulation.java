@@ -22,10 +22,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -40,6 +42,8 @@ final class OperatorSimulation extends ManagedWorld {
     private static final int SEEDS_FOR_ALL_ADVICE = 2_000;
 
     private static final int STEPS_MAX = 6;
+
+    private static final Pattern LOSS = Pattern.compile("writes[^.;]* are lost|(discards|loses?) [^.;]*writ");
 
     /** Longer than a replacement's backoff and a warning's grace period. */
     private static final long HEALTHY_WITHIN = 600 * SECOND;
@@ -59,6 +63,20 @@ final class OperatorSimulation extends ManagedWorld {
 
     /** Whether the writes that {@link #kept} acknowledges meanwhile are owed too. */
     boolean owesLaterWrites;
+
+    /** What must not be there at the end of the round, since the operator wants a new cluster. */
+    final Set<String> discarded = new TreeSet<>();
+
+    /** Whether the operator has chosen to lose writes in this round, or has followed a step that says so. */
+    boolean acceptsLoss;
+
+    /** The first step of this round that was followed while a disk had the cluster's data; null if there is none. */
+    private String replacingStep;
+
+    private int clustersAtStep;
+
+    /** The writes that the cluster had acknowledged before the mistake, and that the mistake itself has left it. */
+    private Set<String> acknowledged = Set.of();
 
     boolean crashesInSteps;
 
@@ -117,7 +135,8 @@ final class OperatorSimulation extends ManagedWorld {
                                 Action.DELETE_LIST,
                                 Action.KEEP_OWN,
                                 Action.LIST_ALL,
-                                Action.SAME_SETTING));
+                                Action.SAME_SETTING,
+                                Action.START_OVER));
         return Stream.of(
                         Stream.of(Mistake.values()).map(Mistake::name),
                         advice.map(step -> "followed: " + step),
@@ -180,6 +199,7 @@ final class OperatorSimulation extends ManagedWorld {
     void run() {
         List<Mistake> later = Stream.of(Mistake.values())
                 .filter(each -> each.isPossible(kind) && each != Mistake.ETCDS_FILES_RETURN)
+                .filter(each -> each != Mistake.NETWORK_CLOSED_FROM_THE_START)
                 .toList();
         run(opening, later.get(random.nextInt(later.size())));
     }
@@ -188,7 +208,7 @@ final class OperatorSimulation extends ManagedWorld {
     void run(Mistake... mistakes) {
         try {
             imports |= mistakes[0] == Mistake.ETCDS_FILES_RETURN;
-            install(mistakes[0].size(random));
+            install(mistakes[0].size(random), mistakes[0] == Mistake.NETWORK_CLOSED_FROM_THE_START);
             for (int round = 0; round < mistakes.length; round++) {
                 make(mistakes[round]);
                 int sparesBefore = spares.size();
@@ -232,7 +252,8 @@ final class OperatorSimulation extends ManagedWorld {
         }
     }
 
-    private void keepAllWrites() {
+    void keepAllWrites() {
+        acceptsLoss = false;
         kept = histories.of(setups.get(0).life());
         owed.addAll(histories.keys(kept));
         owesLaterWrites = true;
@@ -246,6 +267,27 @@ final class OperatorSimulation extends ManagedWorld {
         count(mistake.name());
         story += ", " + mistake;
         mistake.make(this);
+        acknowledged = histories.keys(kept);
+    }
+
+    /** Every machine gets the same new, empty backup store. */
+    void replaceBucket() {
+        bucket = new BucketInMemory();
+        setups.forEach(setup -> setup.bucket = bucket);
+    }
+
+    /** Whether a machine has the data of the cluster that the operator wants to keep, usable or not. */
+    boolean hasKeptData() {
+        return kept != null && setups.stream().anyMatch(setup -> kept.equals(setup.held));
+    }
+
+    /** Records a step that the operator has followed while {@link #hasKeptData}, by the words that were printed. */
+    void followed(String step) {
+        acceptsLoss |= LOSS.matcher(step).find();
+        if (replacingStep == null) {
+            replacingStep = step;
+            clustersAtStep = histories.clusters();
+        }
     }
 
     private void delete() {
@@ -256,7 +298,7 @@ final class OperatorSimulation extends ManagedWorld {
         }
     }
 
-    private void install(int size) throws IOException {
+    private void install(int size, boolean isNetworkClosed) throws IOException {
         bucket = kind != Setup.Kind.PLAIN ? new BucketInMemory() : null;
 
         story = kind + " of " + size + (imports ? " from etcd" : "");
@@ -267,6 +309,9 @@ final class OperatorSimulation extends ManagedWorld {
             setup.setList(
                     Setup.list(kind == Setup.Kind.KUBEADM ? setups.subList(0, setup.machine.number + 1) : setups));
             setup.existing = copiedJoinersFlags || (kind == Setup.Kind.KUBEADM && setup.machine.number > 0);
+        }
+        if (isNetworkClosed) {
+            setups.forEach(one -> except(one).forEach(other -> cuts.add(link(one.machine, other.machine))));
         }
         write();
         runFor(SECOND);
@@ -294,6 +339,10 @@ final class OperatorSimulation extends ManagedWorld {
         crashesInSteps = true;
         Setup forgotten = random.nextBoolean() ? any() : null;
         setups.stream().filter(setup -> setup != forgotten).forEach(admin::switchOn);
+    }
+
+    boolean hasOnlyHadOneMachine() {
+        return numbers == 1;
     }
 
     Setup any() {
@@ -368,6 +417,9 @@ final class OperatorSimulation extends ManagedWorld {
             owed.addAll(histories.keys(kept));
         }
         setups.forEach(this::verify);
+        discarded.clear();
+        acknowledged = Set.of();
+        replacingStep = null;
     }
 
     /** By what the members and the store hold, whatever they say. */
@@ -442,7 +494,14 @@ final class OperatorSimulation extends ManagedWorld {
         Set<String> lost = new TreeSet<>(owed);
         RangeResponse response =
                 admin.call(setup, "get", (member, done) -> member.kv().range(INTERNAL, all, done));
-        response.getKvsList().forEach(row -> lost.remove(ManagedSimulation.keyOf(row)));
+        Set<String> present =
+                response.getKvsList().stream().map(ManagedSimulation::keyOf).collect(Collectors.toSet());
+        lost.removeAll(present);
         require(lost.isEmpty(), setup.machine.name + " has lost acknowledged writes: " + lost);
+        require(Collections.disjoint(present, discarded), "the discarded cluster is back");
+        boolean isReplaced = replacingStep != null && histories.clusters() > clustersAtStep;
+        require(
+                !isReplaced || acceptsLoss || present.containsAll(acknowledged),
+                "acknowledged writes are lost, and no step has said so. The first was: " + replacingStep);
     }
 }

@@ -120,6 +120,27 @@ class OperatorSimulationTest {
         check(Mistake.ONLY_DISK_ROLLED_BACK, Kind.KUBEADM, 1);
     }
 
+    @ParameterizedTest
+    @EnumSource
+    void damagedBackendsAreRebuiltFromWholeWals(Kind kind) {
+        check(Mistake.ALL_BACKENDS_DAMAGED, kind, 3);
+    }
+
+    @Test
+    void damagedBackendsWithoutWholeWalsAreRestored() {
+        check(Mistake.ALL_BACKENDS_DAMAGED_AFTER_A_RESTORE, Kind.KUBEADM, 4);
+    }
+
+    @Test
+    void aRestoreAfterLostWalsNamesItsLoss() {
+        check(Mistake.ALL_WALS_LOST, Kind.SELF_MANAGED, 3);
+    }
+
+    @Test
+    void aClosedPeerPortIsNamedAtTheFirstStart() {
+        check(Mistake.NETWORK_CLOSED_FROM_THE_START, Kind.SELF_MANAGED, 2);
+    }
+
     @Test
     void theMemberOfALostMachineIsRemoved() {
         check(Mistake.ONE_MACHINE_GONE, Kind.KUBEADM, 3);

@@ -50,6 +50,10 @@ final class SimulatedBackend implements StateMachineStorage {
             unforced.subList(kept, unforced.size()).clear();
         }
 
+        void makeUnreadable() {
+            unreadable = true;
+        }
+
         /** Flips a bit of what is on disk, if there is a row; returns whether there is. */
         boolean rot(SplittableRandom random) {
             List<NavigableMap<byte[], byte[]>> filled =

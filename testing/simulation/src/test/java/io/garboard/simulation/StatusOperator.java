@@ -128,19 +128,29 @@ final class StatusOperator {
                     .results()
                     .forEach(words -> steps.put(
                             words.start(),
-                            () -> counted(sentence.getKey(), follow(sentence.getKey(), words, finding, at))));
+                            () -> counted(
+                                    sentence.getKey(),
+                                    words.group(),
+                                    () -> follow(sentence.getKey(), words, finding, at))));
         }
         for (PrintedStep step : steps.isEmpty() ? PrintedStep.values() : new PrintedStep[0]) {
             step.words
                     .matcher(finding.getAdvice())
                     .results()
-                    .forEach(words -> steps.put(words.start(), () -> counted(step, follow(step, words, finding, at))));
+                    .forEach(words -> steps.put(
+                            words.start(),
+                            () -> counted(step, finding.getAdvice(), () -> follow(step, words, finding, at))));
         }
         return steps.values().stream().anyMatch(BooleanSupplier::getAsBoolean);
     }
 
-    private boolean counted(Enum<?> step, boolean followed) {
+    private boolean counted(Enum<?> step, String words, BooleanSupplier attempt) {
+        boolean hadData = world.hasKeptData();
+        boolean followed = attempt.getAsBoolean();
         if (followed) {
+            if (hadData) {
+                world.followed(words);
+            }
             world.count("followed: " + step);
             world.trace.add(0, "OPERATOR", step.name());
         }
@@ -192,7 +202,10 @@ final class StatusOperator {
                 yield false;
             }
             case FIX_PEER_TLS -> remedies.correctCertificates();
-            case REACH_OTHERS, START_OTHER, START_RESTORED, CHANGE_IMAGES ->
+            case REACH_OTHERS ->
+                remedies.startMachines()
+                        || ((text.contains("firewall") || !terminal.leaders().isEmpty()) && remedies.repairNetwork());
+            case ASK_ANY_OTHERS, START_OTHER, START_RESTORED, CHANGE_IMAGES ->
                 remedies.startMachines() || remedies.repairNetwork();
             case BRING_BACK, PUT_BACK -> remedies.mountDisks() || remedies.startMachines();
             case DECIDE, RESTORE_NEWER ->
@@ -205,7 +218,15 @@ final class StatusOperator {
                                         .toList());
             case REPAIR_OR_RESTORE, SERVE_BACKUP -> remedies.set(text, world.setups);
             case DELIST -> remedies.named(words.group(1)).isEmpty() && remedies.listAll();
-            case LIST_ALL, SETTING_NEEDS_MEMBERS -> remedies.isMajorityLost() && remedies.listAll();
+            case LIST_ALL, SETTING_NEEDS_MEMBERS ->
+                world.discarded.isEmpty() && remedies.isMajorityLost() && remedies.listAll();
+            case START_OVER ->
+                !world.discarded.isEmpty()
+                        && did(() -> {
+                            world.replaceBucket();
+                            world.admin.restart(at);
+                        });
+            case NO_BACKUP -> remedies.isMajorityLost() && did(() -> world.setups.forEach(world.admin::empty));
             case LIST_AND_RESTORE ->
                 remedies.isMajorityLost() && remedies.listAll() && remedies.set(text, world.setups);
             case SAME_LIST, LIST_OR_STOP -> remedies.listAll();

@@ -2,6 +2,7 @@ package io.garboard.simulation;
 
 import static io.garboard.simulation.Violation.require;
 
+import io.garboard.console.wire.Finding;
 import io.garboard.console.wire.MemberOverview;
 import io.garboard.console.wire.OverviewResponse;
 import io.garboard.health.ProblemCode;
@@ -14,9 +15,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 
 /** The real {@code garboard status}, and the end of a member's log. The operator sees the members only through these. */
 record Terminal(OperatorSimulation world) {
+
+    private static final Pattern STRAY = Pattern.compile("\\{}|\n|\\\\n|: null");
+    private static final Pattern OTHERS = Pattern.compile("the others|other members");
 
     /** Run on that machine, with its own endpoint. */
     StatusReport status(Setup at) {
@@ -26,6 +31,13 @@ record Terminal(OperatorSimulation world) {
             require(
                     report.exitCode() != 0 || (life.serves() && (!life.member.isLearner() || namesLearner(report, at))),
                     "status exits with 0 on " + at.machine.name + ", which serves no clients");
+            for (Finding finding : report.overview().getFindingsList()) {
+                String text = finding.getText() + finding.getError() + finding.getAdvice();
+                require(!STRAY.matcher(text).find(), "a message has stray characters: " + text);
+                require(
+                        !world.hasOnlyHadOneMachine() || !OTHERS.matcher(text).find(),
+                        "the only node is told about others: " + text);
+            }
             return report;
         } catch (IOException e) {
             throw new UncheckedIOException(e);

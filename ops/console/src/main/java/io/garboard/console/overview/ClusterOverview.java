@@ -59,6 +59,10 @@ public final class ClusterOverview {
             MemberReport report = reports.getOrDefault(listed.getID(), MemberReport.NONE);
             seen.add(overview(listed, statuses.get(listed.getID()), report.software(), committed));
         }
+        if (seen.isEmpty()) {
+            // The backend has no member list yet, as when it replaces a corrupt one.
+            return Overviews.partial(problems.memberName(), problems.findings());
+        }
         OverviewResponse.Builder overview = OverviewResponse.newBuilder()
                 .setClusterId(Long.toHexString(member.header().getClusterId()))
                 .setClusterVersion(member.clusterVersion())

@@ -4,6 +4,7 @@ import io.garboard.core.cluster.ClusterMember;
 import io.garboard.core.cluster.LinkError;
 import io.garboard.core.member.MembershipControl;
 import io.garboard.core.member.RaftMember;
+import io.garboard.core.service.MemberMetric;
 import io.garboard.health.Check;
 import io.garboard.health.LinkAdvice;
 import io.garboard.health.MemberCheck;
@@ -21,7 +22,7 @@ import java.util.function.Predicate;
  *
  * @param advertised the value of {@code --initial-advertise-peer-urls}; empty if the flag has its default
  * @param isAlias whether peer URLs lead to an advertised one, as a DNS name does to its address
- * @param keepsOutrunWal whether data that was set aside includes a WAL that ended before its backend's applied index
+ * @param keepsOutrunWal whether data that was set aside includes a WAL that had lost its end
  */
 public record RecoveryCheck(
         RaftMember member,
@@ -48,7 +49,7 @@ public record RecoveryCheck(
         }
         if (keepsOutrunWal.getAsBoolean()) {
             found.accept(ProblemCode.WRITES_MAY_BE_MISSING.of(
-                    flags.name() + " started on a backend that was ahead of its WAL, so later writes may be missing"));
+                    flags.name() + " started on a WAL that had lost its end, so later writes may be missing"));
         }
     }
 
@@ -57,6 +58,11 @@ public record RecoveryCheck(
         if (member.metrics().linkErrors().values().stream().anyMatch(link -> link.kind() == LinkError.Kind.TLS)) {
             return MemberCheck.NO_LEADER.withNextStep("Another member is running, but the TLS handshake with it fails. "
                     + LinkAdvice.forRunningMember(LinkError.Kind.TLS));
+        }
+        if (member.metrics().value(MemberMetric.ENGINE_REBUILDING) == 1) {
+            return MemberCheck.NO_LEADER.withNextStep(
+                    "This member's backend was corrupt, and it waits for a leader to replace it. Start the missing members with their disks, and check the network between them. "
+                            + "Only if every member says this, stop them, and restore a backup; writes since then are lost. Without a backup, see troubleshooting.md#disk-corruption.");
         }
         return MemberCheck.NO_LEADER.withNextStep(
                 "Run garboard status on the other members first: they may be serving. Start the missing members with their disks, and check the network between them. "

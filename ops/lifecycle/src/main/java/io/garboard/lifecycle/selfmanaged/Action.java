@@ -10,21 +10,28 @@ public enum Action {
     // Advice for when other members do not respond.
     ASK_OTHERS(
             "This member does not know whether the others are down, or only cut off from it: run garboard status on them first"),
+    ASK_ANY_OTHERS(
+            "If the cluster has more nodes than this one, run garboard status there first, and start them or repair the network to them"),
     FIX_PEER_TLS(
             "The TLS handshake fails, so a process runs there: correct the peer CA and certificates, or stop that process if it is not a member"),
-    REACH_OTHERS("If they have a leader, repair this member's connection to them. If they are down, start them"),
+    REACH_OTHERS(
+            "If they are down, start them. If they run, check the network to their peer port, the firewalls and --listen-peer-urls"),
     BRING_BACK("Bring back the missing members with their disks"),
     DECIDE(
             "Only if their disks are lost, set continue-from: {id: NEW-ID, member: %s} on each remaining member; writes that it lacks are lost"),
     RESTORE_NEWER(
             "The backups have later writes than any member that is left. Only if the missing disks are lost, set %s; writes since the last backup are lost"),
     DELIST(
-            "Each needs --self-managed. Only if its disk is lost for good, remove %s from every member's --initial-cluster: the cluster then starts from the newest backup, or empty"),
+            "Each needs --self-managed. Only if its disk is lost for good, remove %s from every member's --initial-cluster: the cluster then starts from the newest backup, or empty; later writes are lost"),
     LIST_ALL(
-            "Each needs --self-managed. Only if all disks are lost, list every remaining member as initial-cluster in each one's --cluster-file (this one is %s), which restores the newest backup if there is one. Delete the file once they are ready"),
+            "Each needs --self-managed. Only if all disks are lost, list every remaining member as initial-cluster in each one's --cluster-file (this one is %s), which restores the newest backup if there is one; later writes are lost. Delete the file once they are ready"),
     LIST_AND_RESTORE(
-            "Only if their disks are lost, list every remaining member as initial-cluster in each one's --cluster-file (this one is %s) and set restore: {id: NEW-ID}. Delete the file once they are ready"),
-    REPAIR_OR_RESTORE("Repair it, or set restore: {id: NEW-ID} on every member to go back to the newest backup"),
+            "Only if their disks are lost, list every remaining member as initial-cluster in each one's --cluster-file (this one is %s) and set restore: {id: NEW-ID}; writes since the newest backup are lost. Delete the file once they are ready"),
+    REPAIR_OR_RESTORE(
+            "Repair it, or set restore: {id: NEW-ID} on every member to go back to the newest backup; writes since then are lost"),
+
+    NO_BACKUP(
+            "To keep what is readable, see troubleshooting.md#disk-corruption. To start empty instead, move every member's data aside; all writes are lost"),
 
     // Advice about the member list.
     SAME_LIST("Give every member the same initial-cluster, which lists them all"),
@@ -44,7 +51,7 @@ public enum Action {
     LIST_THE_REST(
             "If it is down, start it. Only if it is lost for good, list the other members as initial-cluster on each of them"),
     RESTART_WITH_SETTING(
-            "Restart every member with the setting. If the named one has no usable data, name another member, under a new id"),
+            "Restart every member with the setting. If the named one has no usable data, name another member, under a new id; writes that it lacks are lost"),
     START_RESTORED(
             "Start the restored cluster. To serve this member's older data instead, remove the setting; to restore again, change its id"),
 
@@ -52,23 +59,26 @@ public enum Action {
 
     // Advice for when the members belong to different clusters.
     CHOOSE_CLUSTER(
-            "Check --initial-cluster, then stop the stale members and move their data and WAL directories aside"),
+            "Check --initial-cluster, then stop the stale members and move their data and WAL directories aside; writes that only they have are lost"),
     KEEP_OWN(
-            "To serve this member's data, stop the other cluster, and then set continue-from: {id: NEW-ID, member: %s} here"),
+            "To serve this member's data, stop the other cluster, and then set continue-from: {id: NEW-ID, member: %s} here; writes that only the other has are lost"),
     REJOIN_BY_SETTING(
-            "To rejoin that cluster instead, set continue-from: {id: NEW-ID, member: %s} here, which keeps this member's data as a copy"),
-    REJOIN_EMPTY("To rejoin that cluster instead, move this member's data and WAL directories aside"),
+            "To rejoin that cluster instead, set continue-from: {id: NEW-ID, member: %s} here, which keeps this member's data as a copy; writes that only it has are lost"),
+    REJOIN_EMPTY(
+            "To rejoin that cluster instead, move this member's data and WAL directories aside; writes that only it has are lost"),
     START_OTHER("To rejoin that cluster instead, start it, since it has no reachable leader now"),
 
     // Advice about the backup store.
     FIX_STORE("Fix the store, or fix --backup-config and restart"),
     OWN_STORE(
             "The restore begins when no new backup files appear. If another cluster uses it, give this one a store of its own"),
+    START_OVER(
+            "To start a new, empty cluster instead, as after kubeadm reset, give --backup-config another path or prefix, and restart. The old backups stay where they are"),
     SHARE_STORE("Give all the same bucket or network share, and copy each member's backup files into it"),
     CHOOSE_TIMELINE(
-            "Choose one with restore: {id: NEW-ID, timeline: ID} on every member, or run garboard backup supersede"),
+            "Choose one with restore: {id: NEW-ID, timeline: ID} on every member, or run garboard backup supersede; writes that only another lineage has are lost"),
     SERVE_BACKUP(
-            "To serve the newest backup, set restore: {id: NEW-ID}; this data is kept. To serve this data and lose the later writes, delete %s from the backup store, and restart every client"),
+            "To serve the newest backup, set restore: {id: NEW-ID}; writes since then are lost, but this data is kept. To serve this data and lose the later writes, delete %s from the backup store, and restart every client"),
 
     // Advice about the import of etcd's data.
     CHANGE_IMAGES(

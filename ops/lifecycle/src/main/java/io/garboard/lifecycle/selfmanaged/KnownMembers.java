@@ -90,6 +90,10 @@ public final class KnownMembers {
         }
     }
 
+    List<ManagedMember> members() {
+        return members;
+    }
+
     public List<List<String>> others() {
         return members.stream()
                 .filter(member -> !isSelf(member))

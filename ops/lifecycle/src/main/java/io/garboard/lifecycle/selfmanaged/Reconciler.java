@@ -246,9 +246,13 @@ public final class Reconciler {
     /** Returns the peer URLs of the other members, both the configured ones and those in the applied membership. */
     private Stream<List<String>> otherUrls() {
         long self = member.status().memberId();
+        List<ClusterMember> applied = member.members();
         return Stream.concat(
                 goal.except(name).stream().map(ManagedMember::getPeerUrlsList),
-                member.members().stream().filter(each -> each.id() != self).map(MembershipPolicy::urls));
+                // A backend that replaces a corrupt one has no membership yet.
+                applied.isEmpty()
+                        ? known.others().stream()
+                        : applied.stream().filter(each -> each.id() != self).map(MembershipPolicy::urls));
     }
 
     private @Nullable List<List<String>> clusterTargets() throws IOException {
@@ -393,7 +397,10 @@ public final class Reconciler {
         }
         ownBackups = backups.newestInOwnLineage(member.revision());
         List<String> findings = new ArrayList<>();
-        ClusterGoal all = goal.listsAll() ? goal : goal.withMembers(KnownMembers.of(name, namedMembers()));
+        List<ManagedMember> listed =
+                member.members().isEmpty() ? known.members() : KnownMembers.of(name, namedMembers());
+        ClusterGoal all = goal.listsAll() ? goal : goal.withMembers(listed);
+        boolean reachesAll = true;
         for (ManagedMember other : all.except(name)) {
             ManagedStatus peer = peers
                     .where(each -> each.getName().equals(other.getName())
@@ -403,9 +410,23 @@ public final class Reconciler {
                     .orElse(null);
             if (peer == null) {
                 findings.add(peers.noResponseReason(other));
+                reachesAll = false;
             } else if (peer.getState() != ManagedStatus.State.RUNNING) {
                 findings.add(other.getName() + (Survey.hasUsableData(peer) ? " is stopped" : " has no usable data"));
+            } else if (Waiting.isBlank(peer)) {
+                findings.add(other.getName() + " has no usable data");
             }
+        }
+        if (Waiting.isBlank(status())
+                && peers.where(Survey::hasUsableData).stream().allMatch(Waiting::isBlank)) {
+            findings.add(0, name + " has no usable data");
+            Waiting blank = new Waiting(Reason.UNUSABLE_DATA, String.join("; ", findings));
+            Backups.Listing listing = backups.list(null);
+            return reachesAll
+                    ? blank.withRestoreAdvice(listing)
+                    : blank.withBackups(listing)
+                            .withUnreachableAdvice(
+                                    peers, Action.LIST_AND_RESTORE, Action.initialClusterOf(List.of(status())));
         }
         return Waiting.noQuorum(
                 findings.isEmpty() ? "no leader is elected" : String.join("; ", findings), status(), goal, peers);

@@ -98,10 +98,15 @@ public record Waiting(Reason reason, String cause, List<Advice> advice) {
             survivors.add(own);
         }
 
+        survivors.removeIf(Waiting::isBlank);
         boolean seesAll = seen.stream()
                 .flatMap(each -> Stream.concat(each.getWantedList().stream(), each.getMembersList().stream()))
                 .allMatch(member ->
                         member.getName().isEmpty() || Survey.names(seen).contains(member.getName()));
+        if (survivors.isEmpty()) {
+            return new Waiting(Reason.NO_QUORUM, "this member finds no quorum: " + finding)
+                    .withUnreachableAdvice(peers);
+        }
         ManagedStatus newest = Survey.newest(survivors);
         StoredBackups backups = newest.getOwnBackups();
         Waiting waiting = new Waiting(
@@ -136,6 +141,34 @@ public record Waiting(Reason reason, String cause, List<Advice> advice) {
                                 + Action.restoreOf(backups.getTimeline())
                                 + (seesAll ? " on every member" : " on the members of that list"))
                 : waiting.then(Action.DECIDE, newest.getName());
+    }
+
+    /** Whether a member runs on an empty backend, as when it waits for a peer to replace its corrupt one. */
+    static boolean isBlank(ManagedStatus member) {
+        return member.getState() == State.RUNNING && member.getMembersCount() == 0 && member.getRevision() <= 1;
+    }
+
+    /** Adds what a restore would go back to, and the advice for a cluster in which no member has usable data. */
+    public Waiting withRestoreAdvice(Backups.Listing backups) {
+        return withBackups(backups)
+                .then(
+                        switch (backups.lineages()) {
+                            case NONE -> Action.NO_BACKUP;
+                            case UNKNOWN -> Action.FIX_STORE;
+                            case SEVERAL -> Action.CHOOSE_TIMELINE;
+                            case ONE, IN_USE -> Action.REPAIR_OR_RESTORE;
+                        });
+    }
+
+    /** Adds the time and revision of the newest backups to the cause, so that the loss of a restore is known. */
+    public Waiting withBackups(Backups.Listing backups) {
+        String found =
+                switch (backups.lineages()) {
+                    case NONE -> ". There is no backup";
+                    case UNKNOWN -> ". The backup store cannot be read: " + backups.detail();
+                    case ONE, IN_USE, SEVERAL -> ". The backups have " + backups.detail();
+                };
+        return new Waiting(reason, cause + found, advice);
     }
 
     /**

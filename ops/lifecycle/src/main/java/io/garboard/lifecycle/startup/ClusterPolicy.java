@@ -79,7 +79,8 @@ record ClusterPolicy(
         if (!inviters.isEmpty()) {
             return new Join(inviters.get(0), outside.candidateId());
         }
-        Step external = goal.external() == null ? null : new ExternalPolicy(own, finding, goal, outside).decide();
+        Step external =
+                goal.external() == null ? null : new ExternalPolicy(own, finding, hasVoters, goal, outside).decide();
         if (external != null) {
             return external;
         }
@@ -137,7 +138,7 @@ record ClusterPolicy(
                                             ? "this member's data is unusable (" + finding + ")"
                                             : "the data of " + names(unusable) + " is unusable")
                                     + ", and no cluster can replace it")
-                    .then(Action.REPAIR_OR_RESTORE);
+                    .withRestoreAdvice(outside.backups().get());
         }
         return obstacleToCreatingCluster();
     }

@@ -50,7 +50,7 @@ final class CorruptRows {
             String text = rows.isEmpty() ? "the backend may lack rows: " + finding : describe(rows);
             if (!allowed) {
                 throw new UnusableDataException(text
-                        + ". Check the disk, and restore a backup; or start once with --drop-damaged-rows to"
+                        + ". Check the disk, and restore a backup, which loses the writes since then; or start once with --drop-damaged-rows to"
                         + " continue without them: an older value of the same key may reappear");
             }
             // Keeps a copy of the WAL, which may still have the writes of the dropped rows.

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * The part of {@link ClusterPolicy} for a member without usable data when another tool manages the membership. The
  * member cannot know all of its peers, so it never restores until a cluster file lists them.
  */
-record ExternalPolicy(ManagedStatus own, String finding, ClusterGoal goal, Peers outside) {
+record ExternalPolicy(ManagedStatus own, String finding, boolean hasVoters, ClusterGoal goal, Peers outside) {
 
     /** Returns the next step, or null if the cluster file lists all members and the ordinary rules apply. */
     @Nullable
@@ -63,11 +63,7 @@ record ExternalPolicy(ManagedStatus own, String finding, ClusterGoal goal, Peers
             return Step.Wait.hold(Waiting.noQuorum(
                     Survey.names(survivors) + " have data, and none is a self-managed leader", own, goal, peers));
         } else if (own.getState() != ManagedStatus.State.EMPTY) {
-            return Step.Wait.hold(new Waiting(
-                            Reason.UNUSABLE_DATA,
-                            "this member cannot use its data (" + finding + "), and reaches no member that has any "
-                                    + peers.errors())
-                    .withUnreachableAdvice(peers, Action.LIST_AND_RESTORE, Action.initialClusterOf(List.of(own))));
+            return Step.Wait.hold(unusable());
         } else if (outside.wasMember()
                 || !goal.mayBootstrap()
                 || goal.continueFrom() != null
@@ -75,7 +71,7 @@ record ExternalPolicy(ManagedStatus own, String finding, ClusterGoal goal, Peers
                 || !Objects.requireNonNull(goal.external()).peers().isEmpty()) {
             return Step.Wait.hold(new Waiting(
                             Reason.NO_ANSWER,
-                            "this member belongs to a cluster, and no member with data responds " + peers.errors())
+                            "this member belongs to a cluster, and no member with data responds" + errors())
                     .withUnreachableAdvice(peers, Action.LIST_ALL, Action.initialClusterOf(List.of(own))));
         } else if (!outside.quiet()) {
             return Step.Wait.hold(new Waiting(Reason.FORMING, "listening for running members"));
@@ -85,10 +81,36 @@ record ExternalPolicy(ManagedStatus own, String finding, ClusterGoal goal, Peers
             case NONE -> new Step.BootstrapCluster();
             case UNKNOWN -> Step.Wait.hold(ClusterPolicy.unreadable(backups));
             case ONE, SEVERAL, IN_USE ->
-                Step.Wait.hold(new Waiting(
-                                Reason.NO_ANSWER,
-                                "the backup store has a cluster's files, and no member has contacted this one")
-                        .withUnreachableAdvice(peers, Action.LIST_ALL, Action.initialClusterOf(List.of(own))));
+                Step.Wait.hold(new Waiting(Reason.NO_ANSWER, "this member is empty, and no member has contacted it")
+                        .withBackups(backups)
+                        .then(Action.ASK_ANY_OTHERS)
+                        .then(Action.LIST_ALL, Action.initialClusterOf(List.of(own)))
+                        .then(Action.START_OVER));
         };
+    }
+
+    private Waiting unusable() {
+        Survey peers = outside.survey();
+        Backups.Listing backups = outside.backups().get();
+        String cause = "this member cannot use its data (" + finding + ")";
+        if (!hasVoters && peers.responses().isEmpty() && peers.errors().isEmpty()) {
+            return new Waiting(Reason.UNUSABLE_DATA, cause).withRestoreAdvice(backups);
+        }
+        boolean hasBackup = backups.lineages() != Backups.Lineages.NONE;
+        return new Waiting(Reason.UNUSABLE_DATA, cause + ", and reaches no member that has any" + errors())
+                .withBackups(backups)
+                .withUnreachableAdvice(
+                        peers,
+                        hasBackup ? Action.LIST_AND_RESTORE : Action.NO_BACKUP,
+                        Action.initialClusterOf(List.of(own)));
+    }
+
+    /** Returns the errors of the members that were asked, to append to a cause; empty if there are none. */
+    private String errors() {
+        List<String> errors = outside.survey().errors().entrySet().stream()
+                .map(error -> String.join(",", error.getKey()) + ": " + error.getValue())
+                .sorted()
+                .toList();
+        return errors.isEmpty() ? "" : " (" + String.join("; ", errors) + ")";
     }
 }

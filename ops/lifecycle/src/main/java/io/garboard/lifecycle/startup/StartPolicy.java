@@ -172,8 +172,8 @@ public record StartPolicy(DirState state, @Nullable Finding finding, StartFlags 
                             .then(Action.REJOIN_EMPTY));
 
         } else if (isCorrupt()) {
-            boolean hasSource = !force || (state.walFromStart() && !state.rebuilding());
-            return state.replaceable() && hasSource ? new Step.Quarantine() : new Step.Salvage(flags.dropDamagedRows());
+            boolean hasSource = (state.replaceable() && !force) || (state.walFromStart() && !state.rebuilding());
+            return hasSource ? new Step.Quarantine() : new Step.Salvage(flags.dropDamagedRows());
         } else if (force && hasFinding(Finding.Kind.INCOMPLETE_BACKEND)) {
             KeptCopy copy = state.copies().stream()
                     .filter(each -> each.temporary() && each.hasBackend() && each.hasWal())
@@ -211,8 +211,11 @@ public record StartPolicy(DirState state, @Nullable Finding finding, StartFlags 
             return findingText();
         } else if (state.hasWal() && state.identity() == null && state.content() == DirState.Content.GARBOARD) {
             return "WAL is corrupt: no segment in " + dir.wal()
-                    + " has a readable header. Check the disk, and remove this"
-                    + " member and add it again with an empty data directory, or restore a backup";
+                    + " has a readable header. Check the disk, and "
+                    + (state.replaceable()
+                            ? "remove this member and add it again with an empty data directory, or "
+                            : "")
+                    + "restore a backup, which loses the writes since then";
         } else if (state.backendState() != DirState.BackendState.ABSENT
                 && !state.backend().isEmpty()
                 && !flags.installed().contains(state.backend())) {

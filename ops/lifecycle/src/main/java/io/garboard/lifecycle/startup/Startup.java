@@ -7,6 +7,7 @@ import io.garboard.core.datadir.Swap;
 import io.garboard.core.member.bootstrap.MemberStorage;
 import io.garboard.core.member.state.ClusterSettings;
 import io.garboard.core.wal.WalIdentity;
+import io.garboard.core.wal.WriteAheadLog;
 import io.garboard.lifecycle.selfmanaged.ClusterGoal;
 import io.garboard.spi.storage.StorageException;
 import java.io.IOException;
@@ -174,18 +175,20 @@ public final class Startup {
             if (step instanceof Step.Convert convert) {
                 host.convert(dir, convert.from(), convert.to());
             } else if (step instanceof Step.Salvage salvage) {
-                CorruptRows.drop(
-                        policy.state(), host.backends(policy.backend(false)), salvage.drop(), policy.findingText());
+                salvage(policy, salvage.drop());
             } else if (step instanceof Step.PutBack back) {
                 LOG.warn(
                         "no other member can supply the data: going back to the corrupt backend in {}",
                         back.copy().dir().root());
                 swap.putBack(back.copy());
-            } else {
+            } else if (policy.state().replaceable() || hasWholeWal(policy.state())) {
                 LOG.error(
-                        "the backend is corrupt, check the disk: {}. It is quarantined and will be rebuilt from the other members",
-                        policy.findingText());
+                        "the backend is corrupt, check the disk: {}. It is quarantined and will be rebuilt from {}",
+                        policy.findingText(),
+                        policy.state().replaceable() ? "the other members" : "the WAL");
                 swap.quarantine();
+            } else {
+                salvage(policy, flags.dropDamagedRows());
             }
             repairs.add(step.getClass());
             finding = null;
@@ -198,6 +201,16 @@ public final class Startup {
             // unusable.
             finding = step instanceof Step.Convert ? found : found.unusable();
         }
+    }
+
+    private void salvage(StartPolicy policy, boolean drop) throws IOException, StorageException {
+        CorruptRows.drop(policy.state(), host.backends(policy.backend(false)), drop, policy.findingText());
+    }
+
+    /** Reads the whole WAL, since the only member has nothing else to rebuild its backend from. */
+    private boolean hasWholeWal(DirState state) throws IOException {
+        WalIdentity identity = state.identity();
+        return identity != null && WriteAheadLog.hasAllEntries(dir.disk(), dir.wal(), identity);
     }
 
     DataDir dir() {

@@ -188,7 +188,7 @@ class ClusterPolicyTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"RUNNING, false, true", "RUNNING, true, false", "EMPTY, false, true", "EMPTY, true, false"})
+    @CsvSource({"FOLLOWER, false, true", "FOLLOWER, true, false", "EMPTY, false, true", "EMPTY, true, false"})
     void noLastResortIsOfferedWhileAHandshakeFails(String second, boolean tlsFailed, boolean offered) {
         Survey survey = new Survey(Map.of(WANTED.get(1).getPeerUrlsList(), status(1, second)), Map.of(), tlsFailed);
         Peers peers = new Peers(

@@ -50,7 +50,9 @@ class StartPolicyTest {
             LOCK storage/ENGINE=other WAL                             | managed      | AskPeers
             LOCK storage/ENGINE=sqlite WAL                            |              | Start
             LOCK storage/ENGINE=sqlite WAL                            | named        | Convert
-            LOCK storage/ENGINE=sqlite WAL snap/CORRUPT               | named        | Salvage
+            LOCK storage/ENGINE=sqlite TAIL snap/CORRUPT              | named        | Salvage
+            LOCK storage/x WAL snap/CORRUPT                           |              | Quarantine
+            LOCK storage/x WAL snap/CORRUPT snap/REBUILD              |              | Salvage
             LOCK storage/ENGINE=lm\u00e4b WAL snap/REPLACEABLE       |              | Quarantine
             LOCK storage/x TAIL snap/CORRUPT snap/REPLACEABLE         |              | Quarantine
             LOCK storage/x TAIL snap/CORRUPT snap/REPLACEABLE         | drop         | Quarantine

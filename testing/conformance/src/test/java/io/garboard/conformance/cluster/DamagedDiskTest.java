@@ -222,8 +222,32 @@ class DamagedDiskTest {
     }
 
     @Test
-    void singleMemberReportsCorruptionAndRecoverySteps() throws Exception {
+    void singleMemberRebuildsItsBackendFromAWholeWal() throws Exception {
         try (ServerProcess alone = ServerProcess.launch(ServerKind.GARBOARD_LMDB)) {
+            long last = put(alone, PUTS);
+            var before = hash(alone, last);
+            alone.stop();
+            flipBitsOfValues(alone.dataDirectory().resolve("member").resolve("storage"));
+            alone.start();
+            assertThatThrownBy(() -> everything(alone)).isInstanceOf(StatusRuntimeException.class);
+            assertThat(alone.awaitEnd()).isEqualTo(HALTED);
+
+            alone.start();
+
+            assertThat(hash(alone, last)).isEqualTo(before);
+            Await.eagerly(TIMEOUT, alone::logTail, () -> alone.log().contains("the repair is complete"));
+            assertThat(alone.dataDirectory().resolve("member/set-aside/member/storage"))
+                    .isNotEmptyDirectory();
+            assertThat(alone.log()).doesNotContain("other members");
+        }
+    }
+
+    @Test
+    void singleMemberReportsCorruptionAndRecoverySteps() throws Exception {
+        try (ClusterProcesses cluster = ClusterProcesses.launch(
+                ServerKind.GARBOARD_LMDB, 1, "--snapshot-count=10", "--snapshot-catchup-entries=5")) {
+            ServerProcess alone = cluster.member(1);
+            OldWrites.write(cluster);
             put(alone, PUTS);
             // Its engine has everything when it is stopped in order, and its log nothing to add.
             alone.stop();
