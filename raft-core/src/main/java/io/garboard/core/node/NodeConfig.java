@@ -63,14 +63,6 @@ public record NodeConfig(
         public Limits withQueued(int count, long bytes) {
             return new Limits(new Bound(count, bytes), queuedReads, batch, uncommittedBytes, unapplied);
         }
-
-        public Limits withBatch(int count, long bytes) {
-            return new Limits(queued, queuedReads, new Bound(count, bytes), uncommittedBytes, unapplied);
-        }
-
-        public Limits withUnapplied(int count, long bytes) {
-            return new Limits(queued, queuedReads, batch, uncommittedBytes, new Bound(count, bytes));
-        }
     }
 
     public NodeConfig {

@@ -7,6 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.garboard.core.error.EtcdError;
+import io.garboard.core.node.NodeConfig.Limits;
+import io.garboard.core.node.NodeConfig.Limits.Bound;
 import io.garboard.core.node.TextState.Snapshot;
 import io.garboard.core.raft.LogPosition;
 import io.garboard.core.raft.RoleKind;
@@ -22,6 +24,11 @@ class RaftNodeTest {
 
     private final NodeFixture fixture = new NodeFixture();
     private final TextState state = new TextState(Snapshot.EMPTY);
+
+    private void limit(Bound queued, Bound batch, Bound unapplied) {
+        fixture.config = fixture.config.withLimits(
+                new Limits(queued, Limits.DEFAULT.queuedReads(), batch, Limits.DEFAULT.uncommittedBytes(), unapplied));
+    }
 
     @Test
     void aNewMemberLeadsInTermTwoAsEtcdDoes() throws IOException {
@@ -59,7 +66,7 @@ class RaftNodeTest {
 
     @Test
     void aBatchHasItsLimitsAndALargeCommandGoesAlone() throws IOException {
-        fixture.config = fixture.config.withLimits(NodeConfig.Limits.DEFAULT.withBatch(10, 1000));
+        limit(Limits.DEFAULT.queued(), new Bound(10, 1000), Limits.DEFAULT.unapplied());
         state.gate = new CountDownLatch(1);
         try (RaftNode node = fixture.start(state)) {
             List<TextProposal> proposals = new ArrayList<>();
@@ -143,8 +150,7 @@ class RaftNodeTest {
 
     @Test
     void aFullQueueRefuses() throws IOException {
-        fixture.config = fixture.config.withLimits(
-                NodeConfig.Limits.DEFAULT.withQueued(8, 1 << 20).withUnapplied(1, 1 << 20));
+        limit(new Bound(8, 1 << 20), Limits.DEFAULT.batch(), new Bound(1, 1 << 20));
         state.gate = new CountDownLatch(1);
         RaftNode node = fixture.start(state);
         List<TextProposal> proposals = new ArrayList<>();
@@ -160,7 +166,7 @@ class RaftNodeTest {
 
     @Test
     void aStateMachineThatLagsRefusesAndRecovers() throws IOException {
-        fixture.config = fixture.config.withLimits(NodeConfig.Limits.DEFAULT.withUnapplied(5, 1 << 20));
+        limit(Limits.DEFAULT.queued(), Limits.DEFAULT.batch(), new Bound(5, 1 << 20));
         try (RaftNode node = fixture.start(state)) {
             propose(node, "first").index();
             state.gate = new CountDownLatch(1);
@@ -185,8 +191,7 @@ class RaftNodeTest {
 
     @Test
     void queuedBytesAreBoundedToo() throws IOException {
-        fixture.config = fixture.config.withLimits(
-                NodeConfig.Limits.DEFAULT.withQueued(32_768, 10_000).withUnapplied(5000, 20_000));
+        limit(new Bound(32_768, 10_000), Limits.DEFAULT.batch(), new Bound(5000, 20_000));
         state.gate = new CountDownLatch(1);
         RaftNode node = fixture.start(state);
         List<TextProposal> proposals = new ArrayList<>();

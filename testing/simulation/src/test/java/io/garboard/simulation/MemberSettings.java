@@ -7,6 +7,8 @@ import io.garboard.core.lease.LessorConfig;
 import io.garboard.core.member.state.ClusterSettings;
 import io.garboard.core.member.state.MemberConfig;
 import io.garboard.core.node.NodeConfig;
+import io.garboard.core.node.NodeConfig.Limits;
+import io.garboard.core.node.NodeConfig.Limits.Bound;
 import io.garboard.core.quota.SpaceConfig;
 import io.garboard.core.storage.BufferLimits;
 import io.garboard.core.wal.WalOptions;
@@ -120,7 +122,12 @@ final class MemberSettings {
                 .withTimes(100, ELECTION_MILLIS)
                 .withPreVote(preVote)
                 .withRetention(catchUpEntries + 20, catchUpEntries, logBytesMax)
-                .withLimits(NodeConfig.Limits.DEFAULT.withQueued(64, 128L << 20).withBatch(batchProposals, 1 << 20));
+                .withLimits(new Limits(
+                        new Bound(64, 128L << 20),
+                        Limits.DEFAULT.queuedReads(),
+                        new Bound(batchProposals, 1 << 20),
+                        Limits.DEFAULT.uncommittedBytes(),
+                        Limits.DEFAULT.unapplied()));
         WatchConfig watch = new WatchConfig(
                 mailboxResponses,
                 4L << 20,
