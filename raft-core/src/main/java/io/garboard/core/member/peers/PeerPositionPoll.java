@@ -35,16 +35,21 @@ public record PeerPositionPoll(
         List<ClusterMember> newest = known;
         long newestIndex = appliedIndex;
         Map<Long, String> failures = new HashMap<>();
-        Set<Long> asked = new HashSet<>(Set.of(self.memberId()));
+        Map<Long, List<String>> askedAt = new HashMap<>();
+        Set<Long> responded = new HashSet<>(Set.of(self.memberId()));
         Deque<ClusterMember> waiting = new ArrayDeque<>(known);
         while (!waiting.isEmpty()) {
             ClusterMember member = waiting.remove();
-            if (!asked.add(member.id())) {
+            // Ask a member again if a newer list has another address for it.
+            if (responded.contains(member.id()) || member.peerUrls().equals(askedAt.get(member.id()))) {
                 continue;
             }
+            askedAt.put(member.id(), member.peerUrls());
             try {
                 RemoteCluster response = directory.ask(member.peerUrls(), TIMEOUT_MILLIS);
                 PeerProgress progress = progressIn(response, member);
+                responded.add(member.id());
+                failures.remove(member.id());
                 highest = highest.max(progress.position());
                 if (progress.appliedIndex() > newestIndex) {
                     newest = response.members();
