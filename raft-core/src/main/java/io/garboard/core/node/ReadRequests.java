@@ -24,7 +24,10 @@ final class ReadRequests {
     private final ApplyLoop applyLoop;
 
     private List<ReadIndexCallback> round = List.of();
-    /** The current read index request's id. Starts at random, so responses from before a restart do not match. */
+    /**
+     * The current round's id. Retries share it, so that a response slower than the retry interval still counts. Starts
+     * at random, so responses from before a restart do not match.
+     */
     private long context;
 
     private boolean begun;
@@ -61,12 +64,13 @@ final class ReadRequests {
         for (ReadIndexCallback next = queue.poll(); next != null; next = queue.poll()) {
             round.add(next);
         }
+        context++;
         ticks = 0;
         requestReadIndex();
     }
 
     private void requestReadIndex() {
-        begun = core.readIndex(++context);
+        begun = core.readIndex(context);
         askedInTerm = core.term();
     }
 

@@ -42,6 +42,27 @@ class FollowerNodeTest {
         assertThat(read).isCompleted();
     }
 
+    @Test
+    void readIndexThatArrivesAfterARetryCompletesOnlyItsOwnReads() throws IOException {
+        ScriptedNode member = follower();
+        CompletableFuture<Void> read = NodeFixture.read(member.node);
+        member.settle();
+        for (int i = 0; i < 6; i++) {
+            member.tick();
+        }
+        CompletableFuture<Void> later = NodeFixture.read(member.node);
+        List<Message.ReadIndexRequest> requests = member.sent(Message.ReadIndexRequest.class);
+        assertThat(requests).hasSize(2);
+
+        member.receive(new Message.ReadIndexResponse(2, 1, 2, requests.get(0).context(), 1));
+        member.settle();
+        assertThat(read).isCompleted();
+
+        member.receive(new Message.ReadIndexResponse(2, 1, 2, requests.get(1).context(), 1));
+        member.settle();
+        assertThat(later).isNotDone();
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aProposalGoesToTheNextLeaderUnlessASnapshotMayContainIt(boolean snapshot) throws IOException {

@@ -62,6 +62,12 @@ final class ScriptedNode {
         stepRaft();
     }
 
+    /** Lets one heartbeat interval pass. */
+    void tick() throws IOException {
+        threads.advanceTo(threads.nanoTime() + driver.nanosToTick(threads.nanoTime()));
+        settle();
+    }
+
     void stepRaft() throws IOException {
         do {
             driver.stepRaft(threads.nanoTime());
