@@ -153,7 +153,6 @@ final class NodeState {
         private final RaftCore core;
         private final LongSupplier clock;
         private final Runnable leadershipChanged;
-        private long lastLeaderId;
 
         /** @param leadershipChanged called after a new term, leader or role has been published */
         Publisher(NodeConfig config, NodeState state, RaftCore core, LongSupplier clock, Runnable leadershipChanged) {
@@ -238,11 +237,8 @@ final class NodeState {
             // A leader must commit an entry of its new term before it serves reads without a read index round.
             state.localReadIndex = NEVER;
             long leaderId = core.leaderId();
-            if (leaderId != 0 && leaderId != lastLeaderId) {
-                state.leaderChanges++;
-                lastLeaderId = leaderId;
-            }
             if (leaderId != 0 && leaderId != before.leaderId()) {
+                state.leaderChanges++;
                 state.leaderElectedNanos = clock.getAsLong();
             }
             state.role = core.role();

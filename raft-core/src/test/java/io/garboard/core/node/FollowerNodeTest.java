@@ -63,6 +63,19 @@ class FollowerNodeTest {
         assertThat(later).isNotDone();
     }
 
+    @Test
+    void reelectedLeaderCountsAsALeaderChange() throws IOException {
+        ScriptedNode member = follower();
+        assertThat(member.node.status().leaderChanges()).isEqualTo(1);
+
+        member.receive(new Message.VoteRequest(2, 1, 3, false, 2, 2, true));
+        member.settle();
+        member.receive(ScriptedNode.append(2, 3, new LogPosition(2, 2), 1));
+        member.settle();
+
+        assertThat(member.node.status().leaderChanges()).isEqualTo(2);
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aProposalGoesToTheNextLeaderUnlessASnapshotMayContainIt(boolean snapshot) throws IOException {
