@@ -40,8 +40,21 @@ public final class LoggingSetup {
 
     private LoggingSetup() {}
 
-    /** Starts logging as {@code config} says, replacing whatever was set up before. */
+    /**
+     * Starts logging as {@code config} says, replacing whatever was set up before.
+     *
+     * @throws ConfigException if a log file cannot be created; the log then goes to stderr, so that the caller can say so
+     */
     public static void start(LoggingConfig config) throws ConfigException {
+        try {
+            configure(config);
+        } catch (ConfigException e) {
+            configure(new LoggingConfig(config.level(), config.format(), List.of("stderr"), config.sampled(), null));
+            throw e;
+        }
+    }
+
+    private static void configure(LoggingConfig config) throws ConfigException {
         LoggerContext context = context();
         context.reset();
         // Restart the context: stop() does nothing on a stopped one, so the queue would not be flushed.

@@ -9,7 +9,10 @@ import ch.qos.logback.classic.spi.LoggingEvent;
 import io.garboard.server.config.ConfigException;
 import io.garboard.server.config.LoggingConfig;
 import io.netty.channel.socket.ChannelOutputShutdownException;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -27,9 +30,18 @@ class LoggingSetupTest {
     @SuppressWarnings("NullAway.Init")
     Path directory;
 
+    private final PrintStream originalStderr = System.err;
+
     @AfterEach
     void stop() {
         LoggingSetup.stop();
+        System.setErr(originalStderr);
+    }
+
+    private static ByteArrayOutputStream captureStderr() {
+        ByteArrayOutputStream stderr = new ByteArrayOutputStream();
+        System.setErr(new PrintStream(stderr, true, StandardCharsets.UTF_8));
+        return stderr;
     }
 
     private static Logger logger() {
@@ -141,6 +153,19 @@ class LoggingSetupTest {
             LoggingSetup.stop();
             assertThat(Files.readAllLines(file)).hasSize(sampled ? RepeatFilter.LINES : 500);
         }
+    }
+
+    @Test
+    void aFailedSetupCanBeReportedOnStderr() throws Exception {
+        Path file = Files.createFile(directory.resolve("file")).resolve("x.log");
+        ByteArrayOutputStream stderr = captureStderr();
+        assertThatThrownBy(() -> LoggingSetup.start(
+                        new LoggingConfig("info", LoggingConfig.Format.JSON, List.of(file.toString()), true, null)))
+                .isInstanceOf(ConfigException.class);
+        logger().error("cannot start");
+        LoggingSetup.stop();
+
+        assertThat(stderr.toString(StandardCharsets.UTF_8)).contains("cannot start");
     }
 
     @Test
