@@ -78,8 +78,18 @@ public final class LoggingSetup {
             queue.addFilter(new RepeatFilter(System::nanoTime));
         }
         Fanout fanout = new Fanout(context);
+        List<String> unopened = new ArrayList<>();
         for (String output : config.outputs()) {
-            fanout.add(appender(context, output, config));
+            Appender<ILoggingEvent> appender = appender(context, output, config);
+            // Logback throws nothing if it cannot open a file: it only leaves the appender stopped.
+            if (appender.isStarted()) {
+                fanout.add(appender);
+            } else {
+                unopened.add(output);
+            }
+        }
+        if (!unopened.isEmpty() && !config.outputs().contains("stderr")) {
+            fanout.add(appender(context, "stderr", config));
         }
         fanout.start();
         queue.addAppender(fanout);
@@ -88,6 +98,12 @@ public final class LoggingSetup {
         root.setLevel(level(config.level()));
         root.addAppender(queue);
         quietLibraries(context);
+        for (String output : unopened) {
+            context.getLogger(LoggingSetup.class)
+                    .error(
+                            "cannot open log file {}, so the log goes to stderr: check its owner and permissions",
+                            output);
+        }
     }
 
     /** Flushes the queued log lines, for at most {@value #FLUSH_MILLIS_MAX} ms, and stops logging. */

@@ -168,6 +168,18 @@ class LoggingSetupTest {
         assertThat(stderr.toString(StandardCharsets.UTF_8)).contains("cannot start");
     }
 
+    /** A directory stands in for another user's file, which root could open. */
+    @Test
+    void stderrReplacesAnExistingFileThatCannotBeOpened() throws Exception {
+        ByteArrayOutputStream stderr = captureStderr();
+        LoggingSetup.start(
+                new LoggingConfig("info", LoggingConfig.Format.JSON, List.of(directory.toString()), true, null));
+        logger().info("not lost");
+        LoggingSetup.stop();
+
+        assertThat(stderr.toString(StandardCharsets.UTF_8)).contains("cannot open log file " + directory, "not lost");
+    }
+
     @Test
     void aFileThatCannotBeWrittenStopsTheStart() {
         Path file = directory.resolve("no-directory-but-file");
