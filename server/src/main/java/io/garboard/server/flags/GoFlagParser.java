@@ -77,8 +77,10 @@ public final class GoFlagParser {
         if (found.isEmpty() && successor.isEmpty() && !RemovedFlags.isIgnored(name)) {
             throw new FlagException(unknown(name));
         }
+        // etcd's ignored flags need no value, so they must not take the next flag as one. A negative number is no flag.
+        boolean noValueFollows = next == arguments.size() || arguments.get(next).matches("(?s)-\\D.*");
         boolean isBoolean = found.map(Flag::isBoolean)
-                .orElseGet(() -> successor.map(Successor::isBoolean).orElse(false));
+                .orElseGet(() -> successor.map(Successor::isBoolean).orElse(noValueFollows));
         if (inline.isEmpty() && !isBoolean && next == arguments.size()) {
             throw new FlagException("flag needs an argument: -" + name);
         }

@@ -156,6 +156,14 @@ class GoFlagParserTest {
     }
 
     @Test
+    void anIgnoredFlagNeedsNoValueAndSwallowsNoFlag() throws FlagException {
+        FlagValues values = parse("-v", "--data-dir=d", "--force", "--client-cert-auth", "--name=a");
+        assertThat(values.string("data-dir")).isEqualTo("d");
+        assertThat(values.bool("client-cert-auth")).isTrue();
+        assertThat(parse("--name=a", "--force").string("name")).isEqualTo("a");
+    }
+
+    @Test
     void sensitiveFlagValuesAreMasked() throws FlagException {
         assertThat(GoFlagParser.parse(List.of(
                                 "-name",
