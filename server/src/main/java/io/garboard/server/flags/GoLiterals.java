@@ -42,7 +42,7 @@ public final class GoLiterals {
     }
 
     private static long magnitude(String text) throws FlagException {
-        String digits = text.toLowerCase(Locale.ROOT);
+        String digits = text.toLowerCase(Locale.ROOT).replaceAll("(?<=\\d)_(?=\\d)", "");
         int radix = 10;
         if (digits.startsWith("0x")) {
             radix = 16;

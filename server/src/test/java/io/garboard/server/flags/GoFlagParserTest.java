@@ -197,6 +197,13 @@ class GoFlagParserTest {
     }
 
     @Test
+    void underscoresMaySeparateDecimalDigits() throws FlagException {
+        assertThat(parse("--quota-backend-bytes=8_000_000").number("quota-backend-bytes"))
+                .isEqualTo(8_000_000);
+        assertThatThrownBy(() -> parse("--quota-backend-bytes=8_")).hasMessageEndingWith("parse error");
+    }
+
+    @Test
     void readsTheTypes() throws FlagException {
         FlagValues values = parse(
                 "--grpc-keepalive-interval=1h30m",
