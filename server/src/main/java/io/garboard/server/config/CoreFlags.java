@@ -211,7 +211,7 @@ public final class CoreFlags {
                     default -> throw new ConfigException("unknown auto-compaction-mode \"" + mode + "\"");
                 };
         boolean bare = NUMBER.matcher(retention).matches();
-        if (bare && Long.parseLong(retention) == 0) {
+        if (retention.isEmpty() || (bare && Long.parseLong(retention) == 0)) {
             return AutoCompaction.off();
         }
         if (byRevision && !bare) {

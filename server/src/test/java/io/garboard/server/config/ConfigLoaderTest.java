@@ -384,6 +384,12 @@ class ConfigLoaderTest {
     }
 
     @Test
+    void anEmptyRetentionDisablesCompaction() throws Exception {
+        assertThat(kept(load("--auto-compaction-retention=").core().compaction()))
+                .isEqualTo("all");
+    }
+
+    @Test
     void tokenOptionsAreAnOrdinaryList(@TempDir Path directory) throws Exception {
         Path key = Files.writeString(directory.resolve("key"), "k".repeat(32));
         List<String> warnings = new ArrayList<>();
