@@ -3,6 +3,7 @@ package io.garboard.server.config;
 import io.garboard.server.flags.FlagValues;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.snakeyaml.engine.v2.api.Load;
 import org.snakeyaml.engine.v2.api.LoadSettings;
@@ -120,7 +121,10 @@ public record LoggingConfig(
             return Map.of();
         }
         if (document instanceof Map<?, ?> map) {
-            return map;
+            // etcd's JSON parser matches keys in any case.
+            Map<String, Object> fields = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+            map.forEach((key, value) -> fields.put(String.valueOf(key), value));
+            return fields;
         }
         throw new ConfigException("invalid log rotation config: expected a mapping of keys to values");
     }

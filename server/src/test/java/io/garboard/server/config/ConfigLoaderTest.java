@@ -390,6 +390,15 @@ class ConfigLoaderTest {
     }
 
     @Test
+    void theKeysOfTheRotationMatchInAnyCase() throws Exception {
+        ServerConfig config = load(
+                "--enable-log-rotation",
+                "--log-outputs=x.log",
+                "--log-rotation-config-json={\"MaxSize\": 5, \"maxAge\": 7, \"maxBackups\": 3, \"Compress\": true}");
+        assertThat(config.logging().rotation()).isEqualTo(new LoggingConfig.Rotation(5, 7, 3, false, true));
+    }
+
+    @Test
     void tokenOptionsAreAnOrdinaryList(@TempDir Path directory) throws Exception {
         Path key = Files.writeString(directory.resolve("key"), "k".repeat(32));
         List<String> warnings = new ArrayList<>();
