@@ -2,6 +2,7 @@ package io.garboard.server.config;
 
 import io.garboard.server.flags.FlagValues;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -56,9 +57,10 @@ public record LoggingConfig(
         if (!logger.equals("zap")) {
             throw new ConfigException("unknown logger option \"" + logger + "\"");
         }
-        String level = flags.string("log-level");
+        String given = flags.string("log-level");
+        String level = given.isEmpty() ? "info" : given.toLowerCase(Locale.ROOT);
         if (!LEVELS.contains(level)) {
-            throw new ConfigException("unknown level \"" + level + "\"; supported: " + String.join(", ", LEVELS));
+            throw new ConfigException("unknown level \"" + given + "\"; supported: " + String.join(", ", LEVELS));
         }
         List<String> outputs = outputs(flags.strings("log-outputs"));
         return new LoggingConfig(

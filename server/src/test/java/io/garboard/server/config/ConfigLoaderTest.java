@@ -399,6 +399,12 @@ class ConfigLoaderTest {
     }
 
     @Test
+    void theLogLevelMatchesInAnyCaseAndMayBeEmpty() throws Exception {
+        assertThat(load("--log-level=DEBUG").logging().level()).isEqualTo("debug");
+        assertThat(load("--log-level=").logging().level()).isEqualTo("info");
+    }
+
+    @Test
     void tokenOptionsAreAnOrdinaryList(@TempDir Path directory) throws Exception {
         Path key = Files.writeString(directory.resolve("key"), "k".repeat(32));
         List<String> warnings = new ArrayList<>();
