@@ -61,9 +61,11 @@ public record UpstreamProxyConfig(
     /** @param certFlagPrefix the prefix of the flags that name the client certificate and key for this cluster */
     private static UpstreamConfig cluster(FlagValues flags, String name, String certFlagPrefix) throws ConfigException {
         Path authorities = flags.path(name + "-cacert");
+        String cert = flags.string(certFlagPrefix + "-cert");
+        String key = flags.string(certFlagPrefix + "-key");
         TlsConfig tls = TlsConfig.ofClient(
-                Path.of(flags.string(certFlagPrefix + "-cert")),
-                Path.of(flags.string(certFlagPrefix + "-key")),
+                Path.of(cert),
+                Path.of(key.isEmpty() && !cert.isEmpty() ? flags.string("upstream-key") : key),
                 authorities == null ? flags.path("upstream-cacert") : authorities);
         try {
             return new UpstreamConfig(

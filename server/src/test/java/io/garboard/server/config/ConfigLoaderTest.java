@@ -405,6 +405,19 @@ class ConfigLoaderTest {
     }
 
     @Test
+    void theSuccessorsKeyDefaultsToTheUpstreams() throws Exception {
+        List<String> flags = List.of(
+                "--upstream=https://127.0.0.1:1",
+                "--upstream-cert=old.crt",
+                "--upstream-key=both.key",
+                "--successor=https://127.0.0.1:2",
+                "--successor-cert=new.crt");
+        assertThat(ConfigLoader.validateProxy(ConfigLoader.parse(flags, Map.of()))
+                        .successor())
+                .isNotNull();
+    }
+
+    @Test
     void tokenOptionsAreAnOrdinaryList(@TempDir Path directory) throws Exception {
         Path key = Files.writeString(directory.resolve("key"), "k".repeat(32));
         List<String> warnings = new ArrayList<>();
