@@ -92,6 +92,14 @@ class LauncherLimitsTest {
                 .doesNotContain("G1", "MaxNewSize");
     }
 
+    @ParameterizedTest
+    @CsvSource({"server, 268435456", "proxy, max", "status, max"})
+    void theUsersG1ReplacesSerial(String command, String limit, @TempDir Path root) throws Exception {
+        assertThat(launch(root, "0::/", "memory.max", limit, "-XX:+UseG1GC", command))
+                .contains("UseG1GC")
+                .doesNotContain("UseSerialGC");
+    }
+
     private static String launch(Path root, String cgroup, String file, String limit, String options) throws Exception {
         return launch(root, cgroup, file, limit, options, "server");
     }
