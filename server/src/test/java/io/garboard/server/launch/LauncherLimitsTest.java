@@ -100,6 +100,23 @@ class LauncherLimitsTest {
                 .doesNotContain("UseSerialGC");
     }
 
+    @Test
+    void aRelativePathWorksWithAnExportedCdpath(@TempDir Path root) throws Exception {
+        String jar = "-jar " + root.toRealPath() + "/app/garboard.jar";
+        assertThat(launch(root, "0::/", "memory.max", "max", "")).contains(jar);
+
+        Path launcher = root.resolve("bin/garboard");
+        Files.writeString(launcher, Files.readString(launcher).replace("; cd /", ""));
+        ProcessBuilder start = new ProcessBuilder("sh", "bin/garboard", "server")
+                .directory(root.toFile())
+                .redirectErrorStream(true);
+        start.environment().remove("GARBOARD_JAVA_HOME");
+        start.environment().put("TMPDIR", root.toString());
+        start.environment().put("CDPATH", ".");
+        assertThat(new String(start.start().getInputStream().readAllBytes(), UTF_8))
+                .contains(jar);
+    }
+
     private static String launch(Path root, String cgroup, String file, String limit, String options) throws Exception {
         return launch(root, cgroup, file, limit, options, "server");
     }
