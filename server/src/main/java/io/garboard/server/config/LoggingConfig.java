@@ -2,7 +2,9 @@ package io.garboard.server.config;
 
 import io.garboard.server.flags.FlagValues;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.snakeyaml.engine.v2.api.Load;
 import org.snakeyaml.engine.v2.api.LoadSettings;
@@ -55,9 +57,10 @@ public record LoggingConfig(
         if (!logger.equals("zap")) {
             throw new ConfigException("unknown logger option \"" + logger + "\"");
         }
-        String level = flags.string("log-level");
+        String given = flags.string("log-level");
+        String level = given.isEmpty() ? "info" : given.toLowerCase(Locale.ROOT);
         if (!LEVELS.contains(level)) {
-            throw new ConfigException("unknown level \"" + level + "\"; supported: " + String.join(", ", LEVELS));
+            throw new ConfigException("unknown level \"" + given + "\"; supported: " + String.join(", ", LEVELS));
         }
         List<String> outputs = outputs(flags.strings("log-outputs"));
         return new LoggingConfig(
@@ -120,7 +123,10 @@ public record LoggingConfig(
             return Map.of();
         }
         if (document instanceof Map<?, ?> map) {
-            return map;
+            // etcd's JSON parser matches keys in any case.
+            Map<String, Object> fields = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+            map.forEach((key, value) -> fields.put(String.valueOf(key), value));
+            return fields;
         }
         throw new ConfigException("invalid log rotation config: expected a mapping of keys to values");
     }

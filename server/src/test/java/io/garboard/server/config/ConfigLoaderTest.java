@@ -384,6 +384,40 @@ class ConfigLoaderTest {
     }
 
     @Test
+    void anEmptyRetentionDisablesCompaction() throws Exception {
+        assertThat(kept(load("--auto-compaction-retention=").core().compaction()))
+                .isEqualTo("all");
+    }
+
+    @Test
+    void theKeysOfTheRotationMatchInAnyCase() throws Exception {
+        ServerConfig config = load(
+                "--enable-log-rotation",
+                "--log-outputs=x.log",
+                "--log-rotation-config-json={\"MaxSize\": 5, \"maxAge\": 7, \"maxBackups\": 3, \"Compress\": true}");
+        assertThat(config.logging().rotation()).isEqualTo(new LoggingConfig.Rotation(5, 7, 3, false, true));
+    }
+
+    @Test
+    void theLogLevelMatchesInAnyCaseAndMayBeEmpty() throws Exception {
+        assertThat(load("--log-level=DEBUG").logging().level()).isEqualTo("debug");
+        assertThat(load("--log-level=").logging().level()).isEqualTo("info");
+    }
+
+    @Test
+    void theSuccessorsKeyDefaultsToTheUpstreams() throws Exception {
+        List<String> flags = List.of(
+                "--upstream=https://127.0.0.1:1",
+                "--upstream-cert=old.crt",
+                "--upstream-key=both.key",
+                "--successor=https://127.0.0.1:2",
+                "--successor-cert=new.crt");
+        assertThat(ConfigLoader.validateProxy(ConfigLoader.parse(flags, Map.of()))
+                        .successor())
+                .isNotNull();
+    }
+
+    @Test
     void tokenOptionsAreAnOrdinaryList(@TempDir Path directory) throws Exception {
         Path key = Files.writeString(directory.resolve("key"), "k".repeat(32));
         List<String> warnings = new ArrayList<>();

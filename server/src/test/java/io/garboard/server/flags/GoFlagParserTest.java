@@ -156,6 +156,14 @@ class GoFlagParserTest {
     }
 
     @Test
+    void anIgnoredFlagNeedsNoValueAndSwallowsNoFlag() throws FlagException {
+        FlagValues values = parse("-v", "--data-dir=d", "--force", "--client-cert-auth", "--name=a");
+        assertThat(values.string("data-dir")).isEqualTo("d");
+        assertThat(values.bool("client-cert-auth")).isTrue();
+        assertThat(parse("--name=a", "--force").string("name")).isEqualTo("a");
+    }
+
+    @Test
     void sensitiveFlagValuesAreMasked() throws FlagException {
         assertThat(GoFlagParser.parse(List.of(
                                 "-name",
@@ -186,6 +194,13 @@ class GoFlagParserTest {
                 .filteredOn(flag -> flag.name().matches(".*(password|token|secret|pin|credential).*"))
                 .isNotEmpty()
                 .allMatch(ServerFlags::isSecret);
+    }
+
+    @Test
+    void underscoresMaySeparateDecimalDigits() throws FlagException {
+        assertThat(parse("--quota-backend-bytes=8_000_000").number("quota-backend-bytes"))
+                .isEqualTo(8_000_000);
+        assertThatThrownBy(() -> parse("--quota-backend-bytes=8_")).hasMessageEndingWith("parse error");
     }
 
     @Test
