@@ -47,8 +47,8 @@ final class UpstreamMonitor implements AutoCloseable {
     private static final StatusResponse ASSUMED_STATUS =
             StatusResponse.newBuilder().setVersion("3.4.0").setLeader(1).build();
 
-    /** Matches an alarm in the {@code errors} field of etcd's Status response. */
-    private static final Pattern ALARM = Pattern.compile("(?:memberID:(\\d+) )?alarm:(\\w+) ?");
+    /** Matches an alarm in the {@code errors} field of etcd's Status response. etcd 3.7's spacing varies by build. */
+    private static final Pattern ALARM = Pattern.compile("(?:memberID:(\\d+) +)?alarm:(\\w+) ?");
 
     private final ClusterRoute route;
     private final MemberThreads threads;

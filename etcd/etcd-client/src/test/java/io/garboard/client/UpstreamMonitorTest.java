@@ -1,13 +1,17 @@
 package io.garboard.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.task.MemberThreads;
+import io.garboard.etcd.rpc.AlarmMember;
+import io.garboard.etcd.rpc.AlarmType;
 import io.garboard.etcd.rpc.StatusResponse;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
@@ -16,6 +20,38 @@ import org.junit.jupiter.api.Timeout;
 
 @Timeout(120)
 class UpstreamMonitorTest {
+
+    @Test
+    void alarmsAreReadHoweverEtcdSpacesThem() throws Exception {
+        StatusResponse status = StatusResponse.newBuilder()
+                .setLeader(1)
+                .addErrors("memberID:1 alarm:NOSPACE ")
+                .addErrors("memberID:2 alarm:NOSPACE")
+                .addErrors("memberID:3  alarm:CORRUPT")
+                .addErrors("alarm:CORRUPT")
+                .build();
+        try (FakeEtcd etcd = new FakeEtcd(10);
+                MemberClient client =
+                        new MemberClient(new UpstreamConfig(List.of(etcd.url), FakeEtcd.NO_TLS, null), Duration.ZERO)) {
+            FutureTask<List<AlarmMember>> alarms =
+                    new FutureTask<>(() -> client.services(Long.MAX_VALUE).alarms());
+            new Thread(alarms).start();
+            while (!alarms.isDone()) {
+                FakeEtcd.Call call = etcd.calls.poll(10, TimeUnit.MILLISECONDS);
+                if (call != null) {
+                    call.answer(status);
+                }
+            }
+
+            assertThat(alarms.get())
+                    .extracting(AlarmMember::getMemberID, AlarmMember::getAlarm)
+                    .containsExactly(
+                            tuple(1L, AlarmType.NOSPACE),
+                            tuple(2L, AlarmType.NOSPACE),
+                            tuple(3L, AlarmType.CORRUPT),
+                            tuple(0L, AlarmType.CORRUPT));
+        }
+    }
 
     @Test
     void aFailureAfterOneTimeoutIsAnOutage() throws Exception {
