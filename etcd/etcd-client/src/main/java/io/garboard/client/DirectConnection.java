@@ -55,7 +55,8 @@ final class DirectConnection implements UpstreamConnection {
     private static final float WINDOW_UPDATE_RATIO = 0.5f;
 
     /** A call that waits for the connection to be established. */
-    private record Waiting(Opening opening, UpstreamCall.Listener listener, Consumer<UpstreamCall> opened) {}
+    private record Waiting(
+            Opening opening, UpstreamCall.Listener listener, Consumer<UpstreamCall> opened, Runnable ifFull) {}
 
     private static final AsciiString POST = AsciiString.cached("POST");
     private static final AsciiString HTTP = AsciiString.cached("http");
@@ -166,7 +167,12 @@ final class DirectConnection implements UpstreamConnection {
         List<Waiting> begun = List.copyOf(waiting);
         waiting.clear();
         for (Waiting one : begun) {
-            call(one.opening, one.listener, one.opened);
+            // Each connection takes at least one call, or a limit of zero would open connections without end.
+            if (isFull() && !calls.isEmpty()) {
+                one.ifFull.run();
+            } else {
+                call(one.opening, one.listener, one.opened, one.ifFull);
+            }
         }
     }
 
@@ -181,12 +187,12 @@ final class DirectConnection implements UpstreamConnection {
     }
 
     @Override
-    public void call(Opening opening, UpstreamCall.Listener listener, Consumer<UpstreamCall> opened) {
+    public void call(Opening opening, UpstreamCall.Listener listener, Consumer<UpstreamCall> opened, Runnable ifFull) {
         ChannelHandlerContext current = context;
         if (closed) {
             listener.ended(disconnected(), true);
         } else if (current == null) {
-            waiting.add(new Waiting(opening, listener, opened));
+            waiting.add(new Waiting(opening, listener, opened, ifFull));
         } else {
             begin(current, opening, listener, opened);
         }

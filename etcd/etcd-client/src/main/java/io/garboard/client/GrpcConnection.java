@@ -117,7 +117,7 @@ final class GrpcConnection implements UpstreamConnection {
     }
 
     @Override
-    public void call(Opening opening, UpstreamCall.Listener listener, Consumer<UpstreamCall> opened) {
+    public void call(Opening opening, UpstreamCall.Listener listener, Consumer<UpstreamCall> opened, Runnable ifFull) {
         GrpcCall call = new GrpcCall(this, channel, opening, listener, opened);
         calls.add(call);
         call.start();

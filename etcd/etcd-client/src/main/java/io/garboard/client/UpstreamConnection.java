@@ -75,8 +75,13 @@ interface UpstreamConnection {
     /** Whether the server's stream limit is reached. A further call would wait behind watches that never end. */
     boolean isFull();
 
-    /** Starts a call. {@code opened} receives it before the first response, but may not run if there is none. */
-    void call(Opening opening, UpstreamCall.Listener listener, Consumer<UpstreamCall> opened);
+    /**
+     * Starts a call. {@code opened} receives it before the first response, but may not run if there is none.
+     *
+     * @param ifFull runs instead of the call if the handshake reveals a stream limit that leaves no room for it. Only a
+     *     {@link DirectConnection} detects that.
+     */
+    void call(Opening opening, UpstreamCall.Listener listener, Consumer<UpstreamCall> opened, Runnable ifFull);
 
     /** Fails all client-streaming calls, such as watches, with UNAVAILABLE. Other calls continue. */
     void endStreams(String why);

@@ -225,7 +225,7 @@ public final class UpstreamEndpoints {
                 return;
             }
             attempt.sent = guard.apply(attempt.opening, Objects.requireNonNull(certificateNames.get(connection)));
-            connection.call(attempt.sent, attempt, attempt::begun);
+            connection.call(attempt.sent, attempt, attempt::begun, () -> call(attempt));
         }
 
         /**
