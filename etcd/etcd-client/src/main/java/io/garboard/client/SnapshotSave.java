@@ -35,8 +35,9 @@ public final class SnapshotSave {
         Path part = file.resolveSibling(file.getFileName() + ".part");
         Files.deleteIfExists(part);
         Files.createFile(part, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
-        boolean done = false;
+        boolean ownsPart = true;
         try {
+            long writtenBytes;
             try (FileChannel channel = FileChannel.open(part, StandardOpenOption.WRITE)) {
                 OutputStream out = Channels.newOutputStream(channel);
                 long step = fsyncStep(part);
@@ -50,12 +51,18 @@ public final class SnapshotSave {
                     leftBytes.accept(chunk.getRemainingBytes());
                 });
                 channel.force(true);
+                writtenBytes = channel.position();
+            }
+            // A later save to the same name replaces the temporary file with its own, which may be unfinished.
+            if (Files.size(part) != writtenBytes) {
+                ownsPart = false;
+                throw new IOException("another process is saving to " + file + "; wait for it, or choose another name");
             }
             Files.move(part, file, StandardCopyOption.ATOMIC_MOVE);
-            done = true;
+            ownsPart = false;
             syncDirectoryOf(file);
         } finally {
-            if (!done) {
+            if (ownsPart) {
                 Files.deleteIfExists(part);
             }
         }
