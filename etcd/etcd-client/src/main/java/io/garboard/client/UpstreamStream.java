@@ -1,71 +1,31 @@
 package io.garboard.client;
 
-import static io.garboard.client.UpstreamConnection.WATCH_WINDOW_BYTES;
-
 import com.google.protobuf.MessageLite;
 import io.garboard.client.UpstreamConnection.Opening;
 import io.garboard.core.service.Caller;
 import io.grpc.Status;
-import java.util.ArrayDeque;
 import java.util.List;
-import java.util.Objects;
-import java.util.Queue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A streaming call whose responses are queued until they are polled. A full queue applies backpressure to the upstream.
- * Thread-safe; the lock is held only briefly.
- *
- * <p>etcd reads no requests while its responses are unread, so a client that sends all its requests before it reads
- * depends on this class to buffer them. They take half of the budget, then spare direct memory, and then most of the
- * other half. After that, responses are read ahead, because the confirmation of a watch is smaller than most requests.
+ * A streaming call whose responses are queued until they are polled. {@link StreamQueues} holds what waits in both
+ * directions, and decides when to apply backpressure. Thread-safe; the lock is held only briefly.
  */
 final class UpstreamStream implements UpstreamCall.Listener {
-
-    /** The size of queued responses at which reading pauses. A single response may exceed it. */
-    private static final int WAITING_BYTES = 256 << 10;
 
     /** How often direct memory is checked while requests are paused or stored there. Its use causes no callbacks. */
     private static final long CHECK_MILLIS = 500;
 
     private final UpstreamEndpoints endpoints;
     private final Runnable onReady;
-    private Queue<byte[]> responses = new ArrayDeque<>();
-    /** Whether {@link #responses} has grown by reading ahead. An {@link ArrayDeque} never shrinks. */
-    private boolean hasReadAhead;
+    private final StreamQueues queues;
 
-    /** The requests after the first one; null until that one is sent. */
-    private @Nullable QueuedRequests queued;
-
-    // These two are confined to the call's event loop.
-    private int unwrittenRequests;
+    /** Confined to the call's event loop. */
     private boolean writing;
 
-    /** This stream's share of the watch memory budget; null unless it is a client's watch stream. */
-    private WatchBudget.@Nullable Account account;
-
-    private int waitingBytesMax = WAITING_BYTES;
-    /** The size of the response that is arriving; 0 between responses. */
-    private int arrivingBytes;
-
-    private boolean needsTurn;
-    /** Whether the last poll found nothing. */
-    private boolean drained;
-
-    private long unsentBytes;
-    /** The part of {@link #unsentBytes} that is on the heap, and so is charged to the budget. */
-    private long chargedUnsentBytes;
-
-    private boolean requestsPaused;
-    private boolean checkScheduled;
-    /** Whether the next request goes to direct memory. */
-    private boolean overflows;
-
-    private long waitingBytes;
     private boolean closed;
-    private boolean paused;
     private boolean unseen;
     private @Nullable UpstreamCall call;
     private @Nullable Status end;
@@ -73,91 +33,58 @@ final class UpstreamStream implements UpstreamCall.Listener {
     UpstreamStream(UpstreamEndpoints endpoints, Runnable onReady) {
         this.endpoints = endpoints;
         this.onReady = onReady;
+        this.queues = new StreamQueues(onReady, this::checkMemoryLater);
     }
 
     /** Charges a client's stream to the budget. Call it before the first request. */
     synchronized void chargeTo(WatchBudget budget, Caller caller) {
         Executor loop = endpoints.ownLoop();
-        account = budget
-        .new Account(
-                caller,
-                onReady,
-                status -> loop.execute(() -> {
-                    close();
-                    ended(status, false);
-                }));
-        waitingBytesMax = WATCH_WINDOW_BYTES / 4;
+        queues.chargeTo(budget.new Account(caller, onReady, status -> loop.execute(() -> evicted(status))));
+    }
+
+    private void evicted(Status status) {
+        close();
+        ended(status, false);
     }
 
     /** Charges bytes to this stream's memory budget, if it has one. A negative amount releases them. */
     void charge(long changeBytes) {
-        if (account != null && changeBytes != 0) {
-            account.add(changeBytes);
-        }
+        queues.charge(changeBytes);
     }
 
     /** Ends a client's stream for lack of memory. No queued response is delivered after this. */
     void evict(long heldBytes) {
         close();
-        Objects.requireNonNull(account).end(heldBytes);
+        queues.evict(heldBytes);
+    }
+
+    private void checkMemoryLater() {
+        var unused = endpoints.ownLoop().schedule(this::checkMemory, CHECK_MILLIS, TimeUnit.MILLISECONDS);
+    }
+
+    private void checkMemory() {
+        synchronized (this) {
+            queues.checkMemory();
+        }
+        onReady.run();
     }
 
     boolean acceptsRequests() {
         UpstreamCall waiting;
         synchronized (this) {
-            requestsPaused = account != null && queued != null && !findRoomForRequest(account, queued);
-            if (!requestsPaused) {
+            if (queues.acceptsRequests()) {
                 return true;
             }
-            checkMemoryLater();
-            waiting = paused ? call : null;
+            waiting = queues.isReadingPaused() ? call : null;
         }
-        if (waiting != null) {
-            waiting.execute(waiting::resumeReading);
-        }
+        resumeReading(waiting);
         return false;
     }
 
-    /** Returns whether another request fits, and sets {@link #overflows}. */
-    private boolean findRoomForRequest(WatchBudget.Account budget, QueuedRequests requests) {
-        overflows = false;
-        // A few requests are unsent for a moment even while the upstream reads.
-        if (requests.overflowBytes() == 0 && (unsentBytes <= waitingBytesMax || budget.hasRoomForRequests(false))) {
-            return true;
+    private static void resumeReading(@Nullable UpstreamCall waiting) {
+        if (waiting != null) {
+            waiting.execute(waiting::resumeReading);
         }
-        if (!isBacklogged()) {
-            return false;
-        }
-        while (!budget.hasRoomToOverflow()) {
-            boolean heapHasRoom = budget.hasRoomForRequests(true);
-            if (!heapHasRoom || requests.overflowBytes() == 0) {
-                return heapHasRoom;
-            }
-            requests.moveSomeToHeap();
-            chargeUnsent();
-        }
-        overflows = true;
-        budget.markOverdrawn();
-        checkMemoryLater();
-        return true;
-    }
-
-    private void checkMemoryLater() {
-        if (!checkScheduled) {
-            checkScheduled = true;
-            var unused = endpoints.ownLoop().schedule(this::checkMemory, CHECK_MILLIS, TimeUnit.MILLISECONDS);
-        }
-    }
-
-    private void checkMemory() {
-        synchronized (this) {
-            checkScheduled = false;
-            if (account != null && queued != null && queued.overflowBytes() > 0) {
-                account.endIfDirectMemoryIsLow(unsentBytes);
-                checkMemoryLater();
-            }
-        }
-        onReady.run();
     }
 
     /** Sends a request. The first one starts the call. */
@@ -168,14 +95,7 @@ final class UpstreamStream implements UpstreamCall.Listener {
             if (closed || end != null) {
                 return;
             }
-            first = queued == null;
-            if (queued == null) {
-                queued = new QueuedRequests(request.request().getParserForType());
-            } else {
-                queued.add(request.request(), overflows);
-                unsentBytes += QueuedRequests.sizeBytes(request.request());
-                chargeUnsent();
-            }
+            first = !queues.queueUnlessFirst(request.request());
             current = call;
         }
         if (first) {
@@ -206,7 +126,6 @@ final class UpstreamStream implements UpstreamCall.Listener {
         writing = true;
         try {
             for (List<MessageLite> next = nextRequests(); !next.isEmpty(); next = nextRequests()) {
-                unwrittenRequests = next.size();
                 for (MessageLite request : next) {
                     int bytes = QueuedRequests.sizeBytes(request);
                     target.send(request, () -> written(target, bytes));
@@ -218,57 +137,32 @@ final class UpstreamStream implements UpstreamCall.Listener {
     }
 
     private synchronized List<MessageLite> nextRequests() {
-        if (unwrittenRequests > 0 || queued == null || queued.isEmpty()) {
-            return List.of();
-        }
-        List<MessageLite> next = queued.removeSome();
-        chargeUnsent();
-        return next;
+        return queues.nextRequests();
     }
 
     private void written(UpstreamCall target, int bytes) {
         boolean resume;
         synchronized (this) {
-            // A write may still complete after the queue was dropped.
-            unsentBytes = Math.max(0, unsentBytes - bytes);
-            chargeUnsent();
-            resume = requestsPaused && unsentBytes == 0;
+            resume = queues.written(bytes);
         }
-        unwrittenRequests--;
         writeQueued(target);
         if (resume) {
             onReady.run();
         }
     }
 
-    private void chargeUnsent() {
-        long heapBytes = unsentBytes - (queued == null ? 0 : queued.overflowBytes());
-        charge(heapBytes - chargedUnsentBytes);
-        chargedUnsentBytes = heapBytes;
-    }
-
-    private void dropUnsent() {
-        if (queued != null) {
-            queued.clear();
-        }
-        unsentBytes = 0;
-        chargeUnsent();
-    }
-
     @Override
     public boolean isBudgeted() {
-        return account != null;
+        return queues.isBudgeted();
     }
 
     @Override
     public void begins(int messageBytes) {
-        boolean isLarge = messageBytes > WATCH_WINDOW_BYTES;
+        boolean needsPoll;
         synchronized (this) {
-            arrivingBytes = messageBytes;
-            needsTurn = isLarge;
-            charge(Math.min(messageBytes, WATCH_WINDOW_BYTES));
+            needsPoll = queues.responseBegins(messageBytes);
         }
-        if (isLarge) {
+        if (needsPoll) {
             onReady.run();
         }
     }
@@ -279,41 +173,14 @@ final class UpstreamStream implements UpstreamCall.Listener {
             if (closed) {
                 return;
             }
-            responses.add(message);
-            waitingBytes += message.length;
-            if (account != null) {
-                charge(account.costBytes(message) - Math.min(arrivingBytes, WATCH_WINDOW_BYTES));
-            }
-            endArrival();
+            queues.addResponse(message);
         }
         onReady.run();
     }
 
-    private void endArrival() {
-        if (account != null && arrivingBytes > WATCH_WINDOW_BYTES) {
-            account.arrived();
-        }
-        arrivingBytes = 0;
-        needsTurn = false;
-    }
-
     @Override
     public synchronized boolean hasRoom() {
-        paused = isBacklogged();
-        if (paused && requestsPaused && unsentBytes > 0 && account != null) {
-            if (!needsTurn && account.hasRoomToReadAhead()) {
-                paused = false;
-                hasReadAhead = true;
-            } else {
-                account.warnIfBlocked();
-            }
-        }
-        return !paused;
-    }
-
-    /** Whether further responses wait for the client to read. */
-    private boolean isBacklogged() {
-        return needsTurn || waitingBytes >= waitingBytesMax;
+        return queues.acceptsResponses();
     }
 
     @Override
@@ -321,9 +188,7 @@ final class UpstreamStream implements UpstreamCall.Listener {
         synchronized (this) {
             end = status;
             this.unseen = unseen;
-            endArrival();
-            // The client may have to finish sending before it reads the status.
-            dropUnsent();
+            queues.callEnded();
         }
         onReady.run();
     }
@@ -331,53 +196,22 @@ final class UpstreamStream implements UpstreamCall.Listener {
     /** Returns the next response, or null if none is queued. {@code onReady} is called when one arrives. */
     byte @Nullable [] poll() {
         byte[] response;
-        UpstreamCall waiting = null;
+        UpstreamCall waiting;
         synchronized (this) {
-            response = responses.poll();
-            if (response != null) {
-                waitingBytes -= response.length;
-                if (hasReadAhead && responses.isEmpty()) {
-                    responses = new ArrayDeque<>();
-                    hasReadAhead = false;
-                }
-                if (end != null && responses.isEmpty()) {
-                    // The caller may hold this response back, and would then not ask for the call's end again.
-                    onReady.run();
-                }
+            response = queues.pollResponse();
+            if (response != null && end() != null) {
+                // The caller may hold this response back, and would then not ask for the call's end again.
+                onReady.run();
             }
-            if (account != null) {
-                settle(account, response);
-            }
-            if (paused && !needsTurn && waitingBytes < waitingBytesMax / 2) {
-                paused = false;
-                waiting = call;
-            }
+            waiting = queues.tryResumeReading() ? call : null;
         }
-        if (waiting != null) {
-            waiting.execute(waiting::resumeReading);
-        }
+        resumeReading(waiting);
         return response;
-    }
-
-    private void settle(WatchBudget.Account budget, byte @Nullable [] polled) {
-        if (polled != null) {
-            budget.add(-budget.costBytes(polled));
-            if (polled.length > WATCH_WINDOW_BYTES) {
-                budget.endTurn();
-            }
-        } else if (needsTurn && drained) {
-            needsTurn = !budget.tryBeginTurn(arrivingBytes);
-        } else if (needsTurn) {
-            // Admit the large response only at the next poll, which proves that the client is still reading.
-            onReady.run();
-        }
-        drained = polled == null;
-        budget.polled();
     }
 
     /** Returns the call's final status once it has ended and all responses were polled; null until then. */
     synchronized @Nullable Status end() {
-        return responses.isEmpty() ? end : null;
+        return queues.hasResponses() ? null : end;
     }
 
     /** Whether the call has ended, even if responses are still queued. Further requests are dropped. */
@@ -395,11 +229,7 @@ final class UpstreamStream implements UpstreamCall.Listener {
         UpstreamCall current;
         synchronized (this) {
             closed = true;
-            responses.clear();
-            dropUnsent();
-            if (account != null) {
-                account.close();
-            }
+            queues.close();
             current = call;
         }
         if (current != null) {
