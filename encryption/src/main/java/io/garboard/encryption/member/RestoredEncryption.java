@@ -67,7 +67,10 @@ public final class RestoredEncryption {
                         + " two keyrings (" + keyring.id() + " and " + newest.id()
                         + "). Restore a point before it was turned on again, or after the next full backup");
             }
-            keyring.inUse().forEach(epoch -> epochs.put(epoch.number(), epoch));
+            // No row of a file needs its waiting epoch, which may since have been replaced because its KEK is lost.
+            keyring.inUse().stream()
+                    .filter(epoch -> epoch.number() <= keyring.activeEpoch())
+                    .forEach(epoch -> epochs.put(epoch.number(), epoch));
         }
         return new Keyring(newest.id(), newest.generation() + 1, newest.activeEpoch(), List.copyOf(epochs.values()));
     }
