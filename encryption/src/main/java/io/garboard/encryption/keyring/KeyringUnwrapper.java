@@ -377,7 +377,9 @@ public final class KeyringUnwrapper implements UnwrappedKeyring.Source, AutoClos
         if (!isRetryScheduled) {
             isRetryScheduled = true;
             long pause = settings.retryMinMillis() << Math.min(failures++, 20);
-            nextPollMillis = nowMillis + Math.min(pause, settings.retryMaxMillis());
+            long retryMillis = nowMillis + Math.min(pause, settings.retryMaxMillis());
+            // A backoff must not delay the next health check of a responding service, or the keys could expire.
+            nextPollMillis = hasPassedCheck ? Math.min(nextPollMillis, retryMillis) : retryMillis;
         }
     }
 

@@ -330,6 +330,19 @@ final class KeyringUnwrapperTest {
     }
 
     @Test
+    void aLostKekDoesNotDelayThePollThatRenewsAShortLimit() throws Exception {
+        KeyringUnwrapper brief = new KeyringUnwrapper(editor, KeyringUnwrapper.Settings.keepingFor(5000), () -> now);
+        brief.accept(Keyrings.create(service, 1));
+        now += brief.step();
+        service.rotateTo("kek-2");
+        service.remove("kek-1");
+        for (int i = 0; i < 10; i++) {
+            now += brief.step();
+            assertThat(brief.keyring()).isNotNull();
+        }
+    }
+
+    @Test
     void aHealthyServiceRenewsAShortLimit() throws Exception {
         KeyringUnwrapper brief = new KeyringUnwrapper(editor, KeyringUnwrapper.Settings.keepingFor(1000), () -> now);
         brief.accept(Keyrings.create(service, 1));
