@@ -357,7 +357,8 @@ final class EncryptionRules {
     private UnusableValueException unusable(ValueCipherException failure, @Nullable KeyValueRow row) {
         boolean retriable =
                 switch (failure.kind()) {
-                    case KEY_UNAVAILABLE -> true;
+                    // After WRONG_KEY the value is intact too: the key service may get the KEK back, or be throttled.
+                    case KEY_UNAVAILABLE, WRONG_KEY -> true;
                     // An epoch is replicated before any value that uses it. So an epoch that is in the replicated
                     // keyring is merely not unwrapped yet, and any other epoch never existed.
                     case UNKNOWN_EPOCH -> isReplicated(failure.epoch());
