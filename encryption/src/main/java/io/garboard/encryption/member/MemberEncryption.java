@@ -198,11 +198,17 @@ public final class MemberEncryption implements EncryptionRules.Source, AutoClose
     /** Decrypts a row for key space hashes, so that they equal etcd's and do not change with key rotation. */
     private byte[] plainRow(byte[] row) throws UnreadableRowException {
         EncryptionRules now = current();
-        if (now.isOff()) {
+        UnwrappedKeyring held = keys.keyring();
+        if (now.isOff() && held == null) {
             return row;
         }
         try {
-            byte[] plain = now.decryptStored(rowViews.get().read(row, 0, row.length));
+            KeyValueRow view = rowViews.get().read(row, 0, row.length);
+            byte[] plain = now.decryptStored(view);
+            if (plain == null && held != null && wasEncrypted(view, held)) {
+                throw new UnreadableRowException(
+                        EtcdError.KEYS_UNAVAILABLE, "encryption changed while the values were read");
+            }
             return plain == null ? row : plain;
         } catch (UnusableValueException e) {
             // Replace the message, because it names the row's key and would be logged.
@@ -212,6 +218,12 @@ public final class MemberEncryption implements EncryptionRules.Source, AutoClose
                             ? "the keys of encrypted values are not available"
                             : "an encrypted value cannot be decrypted");
         }
+    }
+
+    /** Whether the row was read before its prefix was decrypted. Its hash would differ from the other members'. */
+    private boolean wasEncrypted(KeyValueRow row, UnwrappedKeyring held) {
+        return ValueCipher.belongsTo(held.keyring().id(), row.bytes, row.valueStart, row.valueLength)
+                && everEncrypted.match(row.bytes, row.keyStart, row.keyLength);
     }
 
     /** Returns a view of the member for clients, which encrypts the values they write and decrypts those they read. */

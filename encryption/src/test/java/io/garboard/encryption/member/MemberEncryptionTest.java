@@ -57,4 +57,19 @@ class MemberEncryptionTest {
             assertThat(member.row).isEqualTo(SteppedMember.plainRow());
         }
     }
+
+    /** A hash reads its rows through a view, which can be older than the last step of the decryption. */
+    @Test
+    void aRowThatWasReadBeforeEncryptionEndedIsNotHashedAsCiphertext() throws Exception {
+        Keyring keyring = Keyrings.create(service, 1);
+        byte[] read = SteppedMember.encryptedRow(service, keyring);
+        try (SteppedMember member = new SteppedMember(service, keyring, read, List.of())) {
+            member.settle();
+            assertThat(member.state().getKeyring()).isEmpty();
+            assertThat(member.forHashes.plain(member.row)).isEqualTo(SteppedMember.plainRow());
+            assertThatThrownBy(() -> member.forHashes.plain(read))
+                    .isInstanceOfSatisfying(UnreadableRowException.class, e -> assertThat(e.error())
+                            .isEqualTo(EtcdError.KEYS_UNAVAILABLE));
+        }
+    }
 }
