@@ -73,7 +73,7 @@ final class Blame {
                 .map(scope -> Offender.newBuilder()
                         .setControlPlane(scope.controlPlane())
                         .setResource(scope.resource())
-                        .setUpdates(true)
+                        .setUpdates(now.countsHistory())
                         .setRevision(now.revision())
                         .setReleaseBytes(maxBytes)
                         .build());

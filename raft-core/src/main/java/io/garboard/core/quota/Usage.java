@@ -225,6 +225,11 @@ public final class Usage {
         return all;
     }
 
+    /** Returns whether updates add to the usage. Under a prefix quota they do not, so it never refuses them. */
+    boolean countsHistory() {
+        return cause != Cause.PREFIX_QUOTA;
+    }
+
     long revision() {
         return revision;
     }

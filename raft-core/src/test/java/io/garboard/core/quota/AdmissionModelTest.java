@@ -180,4 +180,18 @@ class AdmissionModelTest {
 
         assertThat(store.put(pods.get(0), PLAIN)).isTrue();
     }
+
+    @Test
+    void prefixQuotaOverTwoControlPlanesRefusesNoLeaseRenewal() {
+        ModelStore store = new ModelStore(Cause.PREFIX_QUOTA);
+        for (int i = 0; store.usedBytes < LIMIT / 5; i++) {
+            assertThat(store.put("/a/leases/kube-node-lease/n" + i, PLAIN)).isTrue();
+        }
+        for (int i = 0; store.usedBytes < LIMIT; i++) {
+            assertThat(store.put("/b/jobs/runaway/" + i, PLAIN)).isTrue();
+        }
+
+        assertThat(store.put("/a/leases/kube-node-lease/n1", PLAIN)).isTrue();
+        assertThat(store.put("/a/leases/kube-node-lease/new", PLAIN)).isFalse();
+    }
 }
