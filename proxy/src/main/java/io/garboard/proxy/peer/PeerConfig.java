@@ -46,12 +46,6 @@ public record PeerConfig(
         this(clusterId, memberId, listenUrls, tls, versions, timing, limits, false);
     }
 
-    /** Returns a configuration with the default timeouts and limits. */
-    public static PeerConfig of(
-            long clusterId, long memberId, List<ListenUrl> listenUrls, @Nullable PeerTlsConfig tls, Versions versions) {
-        return new PeerConfig(clusterId, memberId, listenUrls, tls, versions, Timing.DEFAULT, Limits.DEFAULT);
-    }
-
     /**
      * The timeouts and intervals of the peer network.
      *
@@ -77,10 +71,6 @@ public record PeerConfig(
             }
         }
 
-        public Timing withBackoff(long minMillis, long maxMillis) {
-            return new Timing(connectMillis, probeMillis, silenceMillis, minMillis, maxMillis);
-        }
-
         public Timing withProbes(long everyMillis, long deadAfterMillis) {
             return new Timing(connectMillis, everyMillis, deadAfterMillis, backoffMinMillis, backoffMaxMillis);
         }
@@ -103,11 +93,6 @@ public record PeerConfig(
             if (queuedMessages < 1 || controlBytes < 1 || bulkBytes < 1 || frameBytes < 1 || callsInFlight < 1) {
                 throw new IllegalArgumentException("peer limits must be positive");
             }
-        }
-
-        /** Returns a copy with the given {@code queuedMessages} and {@code bulkBytes}. */
-        public Limits withQueue(int messages, int bytes) {
-            return new Limits(messages, controlBytes, bytes, frameBytes, callsInFlight);
         }
     }
 }

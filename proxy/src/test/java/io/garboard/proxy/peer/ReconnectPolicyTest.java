@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 class ReconnectPolicyTest {
 
-    private static final PeerConfig.Timing TIMING = PeerConfig.Timing.DEFAULT.withBackoff(40, 300);
+    private static final PeerConfig.Timing TIMING = new PeerConfig.Timing(2_000, 1_000, 5_000, 40, 300);
 
     private static ReconnectPolicy of(String... urls) {
         return new ReconnectPolicy(List.of(urls), TIMING, new SplittableRandom(1));

@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
 class SlowPeerTest {
 
     private static final int QUEUE_BYTES = 1 << 20;
+    private static final PeerConfig.Limits LIMITS = new PeerConfig.Limits(4096, 4 << 20, QUEUE_BYTES, 256 << 20, 4096);
 
     private final TestPeer two = new TestPeer(2);
     private final TestPeer three = new TestPeer(3);
@@ -31,10 +32,7 @@ class SlowPeerTest {
     }
 
     private TestPeer sender(PeerConfig.Timing timing) {
-        TestPeer one = new TestPeer(
-                1,
-                config -> TestPeer.withTiming(
-                        TestPeer.withLimits(config, PeerConfig.Limits.DEFAULT.withQueue(4096, QUEUE_BYTES)), timing));
+        TestPeer one = new TestPeer(1, config -> TestPeer.withTiming(TestPeer.withLimits(config, LIMITS), timing));
         one.knows(new PeerAddress(2, List.of("http://127.0.0.1:" + line.port())), three.address());
         one.awaitActive(2);
         one.awaitActive(3);
