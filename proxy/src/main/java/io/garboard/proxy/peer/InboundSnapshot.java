@@ -63,9 +63,12 @@ final class InboundSnapshot implements Subscriber<HttpObject> {
     /** Tells the sender the offset to start at, and starts reading the request body. */
     void start(HttpRequest request, long fromByte) {
         receivedTo = fromByte;
-        response.write(ResponseHeaders.builder(HttpStatus.OK)
+        if (!response.tryWrite(ResponseHeaders.builder(HttpStatus.OK)
                 .addLong(PeerProtocol.SNAPSHOT_FROM_BYTE, fromByte)
-                .build());
+                .build())) {
+            abortTransfer("the connection was closed");
+            return;
+        }
         LOG.info("receiving a snapshot from member {}: bytes {} to {}", Long.toHexString(from), fromByte, sizeBytes);
         request.subscribe(this, loop, SubscriptionOption.WITH_POOLED_OBJECTS);
     }

@@ -226,4 +226,22 @@ class PeerSnapshotsTest {
         receiver.pause.countDown();
         assertThat(FakePeer.next(receiver.breaks)).isNotEmpty();
     }
+
+    /** Before it accepts an offer, a member verifies what it has of the file. That can outlast the sender. */
+    @Test
+    void transferEndsWhenSenderLeavesDuringTheOffer() throws Exception {
+        two.handler.offer = header -> {
+            receiver.paused.complete(null);
+            receiver.awaitPause();
+            return receiver;
+        };
+        CompletableFuture<String> outcome = begin();
+        receiver.paused.get(60, TimeUnit.SECONDS);
+        one.close();
+        assertThat(outcome.get(60, TimeUnit.SECONDS)).isNotEmpty();
+        // A round trip through the receiver's event loop lets it notice the closed connection.
+        assertThat(two.network.directory().ask(List.of(two.url()), 60_000)).isNotNull();
+        receiver.pause.countDown();
+        assertThat(FakePeer.next(receiver.breaks)).isNotEmpty();
+    }
 }
