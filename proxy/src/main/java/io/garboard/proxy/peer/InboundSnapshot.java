@@ -8,10 +8,12 @@ import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.ResponseHeaders;
 import com.linecorp.armeria.common.stream.SubscriptionOption;
 import io.garboard.core.peer.SnapshotReceiver;
+import io.garboard.core.task.Supervisor;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.EventLoop;
 import java.io.IOException;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Subscriber;
@@ -30,6 +32,7 @@ final class InboundSnapshot implements Subscriber<HttpObject> {
 
     private final long from;
     private final long sizeBytes;
+    private final long stallMillis;
     private final SnapshotReceiver receiver;
     private final HttpResponseWriter response;
     private final EventLoop loop;
@@ -40,6 +43,7 @@ final class InboundSnapshot implements Subscriber<HttpObject> {
     private @Nullable Subscription subscription;
     private long receivedTo;
     private boolean storing;
+    private boolean storedSinceCheck;
     private boolean fullyReceived;
     private @Nullable String abortReason;
 
@@ -52,6 +56,8 @@ final class InboundSnapshot implements Subscriber<HttpObject> {
             PeerContext context) {
         this.from = from;
         this.sizeBytes = sizeBytes;
+        this.stallMillis = OutboundSnapshots.STALL_TIMEOUT_FACTOR
+                * context.config().timing().silenceMillis();
         this.receiver = receiver;
         this.response = response;
         this.loop = loop;
@@ -71,6 +77,20 @@ final class InboundSnapshot implements Subscriber<HttpObject> {
         }
         LOG.info("receiving a snapshot from member {}: bytes {} to {}", Long.toHexString(from), fromByte, sizeBytes);
         request.subscribe(this, loop, SubscriptionOption.WITH_POOLED_OBJECTS);
+        var check = loop.scheduleWithFixedDelay(
+                Supervisor.supervised("snapshot-silence-check", this::abortIfSilent),
+                stallMillis,
+                stallMillis,
+                TimeUnit.MILLISECONDS);
+        var unusedOutcome = response.whenComplete().whenComplete((unused, failure) -> check.cancel(false));
+    }
+
+    /** A frozen sender keeps its connection open, and the member accepts no other snapshot until this one ends. */
+    private void abortIfSilent() {
+        if (!storing && !storedSinceCheck) {
+            abortTransfer("no data received for " + stallMillis + " ms");
+        }
+        storedSinceCheck = false;
     }
 
     @Override
@@ -119,6 +139,7 @@ final class InboundSnapshot implements Subscriber<HttpObject> {
 
     private void stored() {
         storing = false;
+        storedSinceCheck = true;
         if (abortReason != null) {
             abortTransfer(abortReason);
         } else if (fullyReceived) {

@@ -13,7 +13,7 @@ import java.util.concurrent.TimeUnit;
 final class OutboundSnapshots {
 
     /** The stall timeout, in multiples of {@code silenceMillis}. It is long, as the receiver may verify gigabytes. */
-    private static final int STALL_TIMEOUT_FACTOR = 24;
+    static final int STALL_TIMEOUT_FACTOR = 24;
 
     private final PeerContext context;
     private final PeerLinks links;

@@ -2,6 +2,9 @@ package io.garboard.proxy.peer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.linecorp.armeria.client.WebClient;
+import com.linecorp.armeria.common.HttpRequest;
+import com.linecorp.armeria.common.HttpRequestWriter;
 import io.garboard.core.peer.SnapshotCallback;
 import io.garboard.core.peer.SnapshotFile;
 import io.garboard.core.peer.SnapshotHeader;
@@ -243,5 +246,24 @@ class PeerSnapshotsTest {
         assertThat(two.network.directory().ask(List.of(two.url()), 60_000)).isNotNull();
         receiver.pause.countDown();
         assertThat(FakePeer.next(receiver.breaks)).isNotEmpty();
+    }
+
+    /** A frozen sender keeps its connection open. Until its transfer ends, the next leader's snapshot is declined. */
+    @Test
+    void transferEndsWhenSenderFreezes() throws Exception {
+        try (TestPeer three =
+                new TestPeer(3, config -> TestPeer.withTiming(config, TestPeer.TIMING.withProbes(20, 20)))) {
+            three.handler.offer = header -> receiver;
+            PeerConfig sender = TestPeer.plain(1);
+            HttpRequestWriter request =
+                    HttpRequest.streaming(OutboundSnapshot.headers(sender, 3, new Content().header()));
+            var unused = WebClient.builder(three.url().replace("http:", "h2c:"))
+                    .writeTimeoutMillis(0)
+                    .responseTimeoutMillis(0)
+                    .build()
+                    .execute(request)
+                    .aggregate();
+            assertThat(FakePeer.next(receiver.breaks)).contains("no data received");
+        }
     }
 }

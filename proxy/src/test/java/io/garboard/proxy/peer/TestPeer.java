@@ -49,7 +49,7 @@ final class TestPeer implements AutoCloseable {
         }
     }
 
-    private static PeerConfig plain(long id) {
+    static PeerConfig plain(long id) {
         return new PeerConfig(
                 CLUSTER,
                 id,
