@@ -420,7 +420,7 @@ public final class Reconciler {
         if (Waiting.isBlank(status())
                 && peers.where(Survey::hasUsableData).stream().allMatch(Waiting::isBlank)) {
             findings.add(0, name + " has no usable data");
-            Waiting blank = new Waiting(Reason.UNUSABLE_DATA, String.join("; ", findings));
+            Waiting blank = new Waiting(Reason.NO_QUORUM, String.join("; ", findings));
             Backups.Listing listing = backups.list(null);
             return reachesAll
                     ? blank.withRestoreAdvice(listing)
