@@ -24,7 +24,7 @@ final class ApiObjects {
     static final Duration PATIENCE = Duration.ofMinutes(4);
 
     /** @param resource as {@code garboard undelete} names it */
-    record Type(String apiVersion, String kind, String resource, boolean namespaced) {
+    record ResourceType(String apiVersion, String kind, String resource, boolean namespaced) {
         String path(String namespace) {
             return (apiVersion.contains("/") ? "/apis/" : "/api/") + apiVersion
                     + (namespace.isEmpty() ? "" : "/namespaces/" + namespace) + "/"
@@ -36,7 +36,7 @@ final class ApiObjects {
         }
     }
 
-    record Name(Type type, String namespace, String name) {
+    record Name(ResourceType type, String namespace, String name) {
         String path() {
             return type.path(namespace) + "/" + name;
         }
@@ -47,17 +47,18 @@ final class ApiObjects {
         }
     }
 
-    static final Type NAMESPACE = new Type("v1", "Namespace", "namespaces", false);
-    static final Type CONFIG_MAP = new Type("v1", "ConfigMap", "configmaps", true);
-    static final Type SECRET = new Type("v1", "Secret", "secrets", true);
-    static final Type SERVICE = new Type("v1", "Service", "services", true);
-    static final Type ENDPOINTS = new Type("v1", "Endpoints", "endpoints", true);
-    static final Type CLAIM = new Type("v1", "PersistentVolumeClaim", "persistentvolumeclaims", true);
-    static final Type VOLUME = new Type("v1", "PersistentVolume", "persistentvolumes", false);
-    static final Type POD = new Type("v1", "Pod", "pods", true);
-    static final Type DEPLOYMENT = new Type("apps/v1", "Deployment", "deployments", true);
-    static final Type CLUSTER_ROLE = new Type("rbac.authorization.k8s.io/v1", "ClusterRole", "clusterroles", false);
-    static final Type DEFINITION = new Type(
+    static final ResourceType NAMESPACE = new ResourceType("v1", "Namespace", "namespaces", false);
+    static final ResourceType CONFIG_MAP = new ResourceType("v1", "ConfigMap", "configmaps", true);
+    static final ResourceType SECRET = new ResourceType("v1", "Secret", "secrets", true);
+    static final ResourceType SERVICE = new ResourceType("v1", "Service", "services", true);
+    static final ResourceType ENDPOINTS = new ResourceType("v1", "Endpoints", "endpoints", true);
+    static final ResourceType CLAIM = new ResourceType("v1", "PersistentVolumeClaim", "persistentvolumeclaims", true);
+    static final ResourceType VOLUME = new ResourceType("v1", "PersistentVolume", "persistentvolumes", false);
+    static final ResourceType POD = new ResourceType("v1", "Pod", "pods", true);
+    static final ResourceType DEPLOYMENT = new ResourceType("apps/v1", "Deployment", "deployments", true);
+    static final ResourceType CLUSTER_ROLE =
+            new ResourceType("rbac.authorization.k8s.io/v1", "ClusterRole", "clusterroles", false);
+    static final ResourceType DEFINITION = new ResourceType(
             "apiextensions.k8s.io/v1",
             "CustomResourceDefinition",
             "customresourcedefinitions.apiextensions.k8s.io",
@@ -66,7 +67,7 @@ final class ApiObjects {
     private static final ObjectMapper JSON = new ObjectMapper();
 
     private final ControlPlane plane;
-    private final Set<Type> types = ConcurrentHashMap.newKeySet();
+    private final Set<ResourceType> types = ConcurrentHashMap.newKeySet();
     private final AtomicInteger lists = new AtomicInteger();
     private volatile Map<Name, JsonNode> newest = Map.of();
     private volatile String failure = "";
@@ -110,9 +111,9 @@ final class ApiObjects {
     }
 
     /** Defines a resource with the versions v1, in which it is stored, and v2. */
-    Type define(String kind, String group, boolean namespaced, String graph) throws IOException {
+    ResourceType define(String kind, String group, boolean namespaced, String graph) throws IOException {
         String plural = kind.toLowerCase(Locale.ROOT) + "s";
-        Type type = new Type(group + "/v2", kind, plural + "." + group, namespaced);
+        ResourceType type = new ResourceType(group + "/v2", kind, plural + "." + group, namespaced);
         demand(
                 "POST",
                 DEFINITION.path(""),
@@ -134,7 +135,7 @@ final class ApiObjects {
     /** Lists all types once. Returns null if one fails. Call from one thread. */
     Map<Name, JsonNode> list() throws InterruptedException {
         Map<Name, JsonNode> found = new TreeMap<>(Comparator.comparing(Name::toString));
-        for (Type type : types) {
+        for (ResourceType type : types) {
             try {
                 HttpResponse<String> response = plane.send("GET", type.path("") + "?labelSelector=graph", "", "");
                 if (response.statusCode() != 200 && !(response.statusCode() == 404 && type.isCustom())) {
@@ -192,14 +193,14 @@ final class ApiObjects {
                     resources.statusCode() == 200 ? parse(resources.body()).path("resources") : List.<JsonNode>of()) {
                 String name = resource.path("name").asText();
                 if (!name.contains("/") && resource.path("verbs").toString().contains("patch")) {
-                    rewrite(new Type(
+                    rewrite(new ResourceType(
                             version, "", name, resource.path("namespaced").asBoolean()));
                 }
             }
         }
     }
 
-    void rewrite(Type type) throws IOException {
+    void rewrite(ResourceType type) throws IOException {
         for (JsonNode object : demand("GET", type.path(""), "").path("items")) {
             JsonNode metadata = object.path("metadata");
             var unused = send(

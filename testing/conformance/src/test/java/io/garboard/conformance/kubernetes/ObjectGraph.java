@@ -14,7 +14,7 @@ import static io.garboard.conformance.kubernetes.ApiObjects.VOLUME;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.garboard.conformance.kubernetes.ApiObjects.Name;
-import io.garboard.conformance.kubernetes.ApiObjects.Type;
+import io.garboard.conformance.kubernetes.ApiObjects.ResourceType;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -38,8 +38,8 @@ final class ObjectGraph {
 
     private final ApiObjects api;
     private final SplittableRandom random;
-    private final Type gadgets;
-    private final Type widgets;
+    private final ResourceType gadgets;
+    private final ResourceType widgets;
     private final boolean ownsDefinition;
     /** A search for dependents in the whole cluster leaves out Pods, so they have owners only if none is needed. */
     private final boolean podsHaveOwners;
@@ -47,7 +47,7 @@ final class ObjectGraph {
     private final Map<Name, String> uids = new HashMap<>();
     private int names;
 
-    ObjectGraph(String label, ApiObjects api, SplittableRandom random, Type sharedWidgets, Type gadgets)
+    ObjectGraph(String label, ApiObjects api, SplittableRandom random, ResourceType sharedWidgets, ResourceType gadgets)
             throws IOException {
         this.label = label;
         this.api = api;
@@ -62,7 +62,7 @@ final class ObjectGraph {
         return choices.get(random.nextInt(choices.size()));
     }
 
-    private Name name(Type type, String namespace) {
+    private Name name(ResourceType type, String namespace) {
         return new Name(type, type.namespaced() ? namespace : "", label + "-" + names++);
     }
 
@@ -76,7 +76,7 @@ final class ObjectGraph {
             uids.put(definition(), ApiObjects.uid(api.demand("GET", definition().path(), "")));
         }
         List<String> namespaces = new ArrayList<>();
-        List<Type> types = List.of(
+        List<ResourceType> types = List.of(
                 CONFIG_MAP,
                 CONFIG_MAP,
                 SECRET,
@@ -91,7 +91,8 @@ final class ObjectGraph {
                 POD,
                 DEPLOYMENT);
         for (int i = 0, count = random.nextInt(7, 13); i < count; i++) {
-            Type type = i == 0 || i == 5 ? NAMESPACE : i == 1 ? any(List.of(widgets, CONFIG_MAP, SECRET)) : any(types);
+            ResourceType type =
+                    i == 0 || i == 5 ? NAMESPACE : i == 1 ? any(List.of(widgets, CONFIG_MAP, SECRET)) : any(types);
             Name name = name(
                     type,
                     namespaces.isEmpty() ? "" : namespaces.get(random.nextInt(4) == 0 ? namespaces.size() - 1 : 0));

@@ -14,7 +14,7 @@ import io.garboard.conformance.harness.Await;
 import io.garboard.conformance.harness.Etcdctl.Result;
 import io.garboard.conformance.harness.Tool;
 import io.garboard.conformance.kubernetes.ApiObjects.Name;
-import io.garboard.conformance.kubernetes.ApiObjects.Type;
+import io.garboard.conformance.kubernetes.ApiObjects.ResourceType;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -42,7 +42,7 @@ final class UndeleteTrial {
     final ObjectGraph graph;
     private final ApiObjects api;
     private final SplittableRandom random;
-    private final Predicate<Type> isEncrypted;
+    private final Predicate<ResourceType> isEncrypted;
     private final List<String> arguments = new ArrayList<>();
     private final List<String> story = new ArrayList<>();
     private final boolean isDuring;
@@ -60,7 +60,7 @@ final class UndeleteTrial {
             ObjectGraph graph,
             ApiObjects api,
             SplittableRandom random,
-            Predicate<Type> isEncrypted,
+            Predicate<ResourceType> isEncrypted,
             boolean mayBeDuring) {
         this.graph = graph;
         this.api = api;
