@@ -5,7 +5,8 @@ package io.garboard.proxy;
  *
  * @param minTimeMillis a client that pings more often is sent GOAWAY (etcd's {@code --grpc-keepalive-min-time})
  * @param intervalMillis how long a connection may be silent before the server pings it; 0 turns that off
- * @param timeoutMillis how long the server waits for the ping's acknowledgement before it closes the connection
+ * @param timeoutMillis how long the server waits for the ping's acknowledgement before it closes the connection; 0
+ *     for no limit
  */
 public record Keepalive(long minTimeMillis, long intervalMillis, long timeoutMillis) {
 

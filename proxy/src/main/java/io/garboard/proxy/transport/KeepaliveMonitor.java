@@ -74,7 +74,7 @@ final class KeepaliveMonitor {
     }
 
     private void closeIfStillSilent(long readBeforePingNanos) {
-        if (lastReadNanos.getAsLong() == readBeforePingNanos) {
+        if (timeoutNanos > 0 && lastReadNanos.getAsLong() == readBeforePingNanos) {
             LOG.warn(
                     "closing connection to {}: keepalive ping timed out",
                     ctx.channel().remoteAddress());
