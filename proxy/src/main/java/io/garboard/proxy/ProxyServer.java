@@ -159,7 +159,8 @@ public final class ProxyServer {
         listeners.openClients();
         http.servesClients();
         long millis = config.electionTimeoutMillis();
-        leaderCheck = timer.scheduleAtFixedRate(leaderMonitor::check, millis, millis, TimeUnit.MILLISECONDS);
+        // A fixed rate would run the checks missed in a pause back to back, and end watches during a short election.
+        leaderCheck = timer.scheduleWithFixedDelay(leaderMonitor::check, millis, millis, TimeUnit.MILLISECONDS);
     }
 
     /** Reads the TLS files now instead of within a few seconds. */
