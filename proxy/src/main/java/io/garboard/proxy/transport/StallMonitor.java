@@ -78,6 +78,8 @@ final class StallMonitor {
         }
         checkedNanos = nowNanos;
         client.unread(streams == null ? 0 : streams.unreadBytes(STALLED_BYTES));
+        // A socket without a backlog drains unobserved, and a read may be waiting for that room.
+        client.bytesSent();
         if (!reader.isPaused() || ClientConnection.hasSocketBacklog(channel)) {
             unreadChecks = sentBytes < STALLED_BYTES && client.responseBytes() >= STALLED_BYTES ? unreadChecks + 1 : 0;
             unfinishedChecks =

@@ -9,20 +9,26 @@ import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.SessionProtocol;
 import com.linecorp.armeria.server.Server;
 import com.linecorp.armeria.server.ServerBuilder;
+import io.garboard.core.service.Caller;
 import io.garboard.proxy.ConnectionLimits;
 import io.garboard.proxy.Keepalive;
 import io.netty.buffer.Unpooled;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.netty.handler.codec.http2.Http2ConnectionHandlerBuilder;
 import io.netty.handler.codec.http2.Http2FrameAdapter;
+import io.netty.handler.ssl.SslHandler;
+import io.netty.util.concurrent.FastThreadLocal;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 
 final class ConnectionGuardTest {
@@ -80,6 +86,35 @@ final class ConnectionGuardTest {
         channel.runPendingTasks();
         left.add(channel.outboundMessages().size());
         assertThat(left).containsExactly(0, 1_000);
+        channel.finishAndReleaseAll();
+    }
+
+    /** The guard follows writes only once the socket has a backlog, and this one is too small for that. */
+    @Test
+    void aWaitingReadResumesAfterTheSocketHasDrained() {
+        FastThreadLocal.removeAll();
+        SequentialChannel channel = new SequentialChannel(UnpooledByteBufAllocator.DEFAULT);
+        OpenConnections connections = new OpenConnections(new ConnectionLimits(10, 20_000, 128 << 10, 64 << 20));
+        ChannelInboundHandlerAdapter detection = new ChannelInboundHandlerAdapter() {};
+        channel.pipeline().addLast(detection);
+        ConnectionGuard.install(
+                channel.pipeline(),
+                new ArmeriaPipeline(SslHandler.class, SslHandler.class, detection.getClass()),
+                new ConnectionGuard.Rules(PingPolicy.Pace.ofClients(0), Keepalive.DEFAULT, 100, FrameService.NONE),
+                connections);
+        ClientConnection client = ClientConnection.of(channel, () -> new Caller("", "", Set.of()));
+        AtomicBoolean resumed = new AtomicBoolean();
+
+        var unused = channel.pipeline().write(Unpooled.wrappedBuffer(new byte[200 << 10]));
+        assertThat(client.isFree(true, () -> resumed.set(true))).isFalse();
+        channel.runPendingTasks();
+        assertThat(resumed).isFalse();
+        channel.pipeline().flush();
+        connections.check();
+        channel.runPendingTasks();
+
+        assertThat(client.heldBytes()).isZero();
+        assertThat(resumed).isTrue();
         channel.finishAndReleaseAll();
     }
 }
