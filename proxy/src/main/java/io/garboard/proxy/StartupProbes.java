@@ -4,6 +4,7 @@ import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.server.Server;
 import com.linecorp.armeria.server.ServerBuilder;
+import io.garboard.core.task.ProcessThreads;
 import io.garboard.proxy.http.HttpEndpoints;
 import io.garboard.proxy.http.HttpResponses;
 import io.garboard.proxy.metrics.MetricsScrape;
@@ -11,6 +12,7 @@ import io.garboard.proxy.tls.ReloadingTls;
 import io.garboard.proxy.transport.EventLoops;
 import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
 import java.io.IOException;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -20,11 +22,7 @@ public final class StartupProbes implements AutoCloseable {
 
     private final EventLoops loop = new EventLoops(1, "garboard-startup");
     private @Nullable Server server;
-
-    /** @param activity describes the work in progress; readiness probes fail with this text */
-    public StartupProbes(ProxyConfig config, String activity) throws IOException {
-        this(config, () -> activity, null);
-    }
+    private @Nullable ScheduledExecutorService tlsTimer;
 
     /** Starts listening. Readiness probes fail with the text from {@code activity}; {@code metrics} may be null. */
     public StartupProbes(ProxyConfig config, Supplier<String> activity, @Nullable MetricsScrape metrics)
@@ -56,7 +54,10 @@ public final class StartupProbes implements AutoCloseable {
         });
         if (config.tls() != null
                 && config.metricsUrls().stream().anyMatch(url -> url.scheme().isTls())) {
-            new ReloadingTls(config.tls()).configure(builder);
+            ReloadingTls tls = new ReloadingTls(config.tls());
+            tls.configure(builder);
+            tlsTimer = ProcessThreads.timer("garboard-startup-tls");
+            var unused = tls.checkPeriodically(tlsTimer);
         }
         server = ListenerPorts.start(config.metricsUrls(), builder);
     }
@@ -73,6 +74,9 @@ public final class StartupProbes implements AutoCloseable {
 
     @Override
     public void close() {
+        if (tlsTimer != null) {
+            tlsTimer.shutdown();
+        }
         if (server != null) {
             server.stop().join();
         }
