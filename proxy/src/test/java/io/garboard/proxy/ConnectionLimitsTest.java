@@ -404,4 +404,12 @@ final class ConnectionLimitsTest {
             server.stop();
         }
     }
+
+    @Test
+    void theLargestConnectionLimitIsAccepted() {
+        try (RunningProxy proxy = new RunningProxy(
+                config -> config.connections(ConnectionLimits.DEFAULT.withMaxConnections(Integer.MAX_VALUE)))) {
+            assertThat(proxy.get("/version").status().code()).isEqualTo(200);
+        }
+    }
 }

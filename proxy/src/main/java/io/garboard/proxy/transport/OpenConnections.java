@@ -95,7 +95,7 @@ public final class OpenConnections {
     /** Makes the server register its connections with this object, and enforce {@code rules} on each. */
     public void configure(ServerBuilder server, ConnectionGuard.Rules rules) {
         ArmeriaPipeline armeria = new ArmeriaPipeline();
-        server.maxNumConnections(limits.maxConnections() + CLOSING_HEADROOM)
+        server.maxNumConnections((int) Math.min(Integer.MAX_VALUE, (long) limits.maxConnections() + CLOSING_HEADROOM))
                 .childChannelPipelineCustomizer(pipeline -> {
                     SocketOptions.keepAlive(pipeline.channel());
                     ConnectionGuard.install(pipeline, armeria, rules, this);
