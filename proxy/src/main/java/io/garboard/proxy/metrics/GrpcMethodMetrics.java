@@ -7,9 +7,6 @@ import org.jspecify.annotations.Nullable;
 /** The counters of one gRPC method. Thread-safe. */
 public final class GrpcMethodMetrics {
 
-    private final String type;
-    private final String service;
-    private final String method;
     private final ByteCounts bytes;
     private final LongAdder started = new LongAdder();
     private final LongAdder received = new LongAdder();
@@ -18,10 +15,7 @@ public final class GrpcMethodMetrics {
     private final LongAdder[] handled = new LongAdder[Status.Code.values().length];
     private final @Nullable LatencyRecorder latency;
 
-    GrpcMethodMetrics(String type, String service, String method, ByteCounts bytes, @Nullable LatencyRecorder latency) {
-        this.type = type;
-        this.service = service;
-        this.method = method;
+    GrpcMethodMetrics(ByteCounts bytes, @Nullable LatencyRecorder latency) {
         this.bytes = bytes;
         this.latency = latency;
         for (int i = 0; i < handled.length; i++) {
@@ -70,18 +64,6 @@ public final class GrpcMethodMetrics {
 
     long receiveFailures() {
         return receiveFailures.sum();
-    }
-
-    String type() {
-        return type;
-    }
-
-    String service() {
-        return service;
-    }
-
-    String method() {
-        return method;
     }
 
     long started() {

@@ -84,7 +84,7 @@ public final class GrpcMetrics {
         String service = java.util.Objects.requireNonNull(descriptor.getServiceName());
         String method = java.util.Objects.requireNonNull(descriptor.getBareMethodName());
         Tags tags = Tags.of("grpc_type", type, "grpc_service", service, "grpc_method", method);
-        GrpcMethodMetrics metrics = new GrpcMethodMetrics(type, service, method, bytes, latency(tags));
+        GrpcMethodMetrics metrics = new GrpcMethodMetrics(bytes, latency(tags));
         function("grpc_server_started_total", "Calls started.", metrics, GrpcMethodMetrics::started, tags);
         function("grpc_server_msg_received_total", "Messages received.", metrics, GrpcMethodMetrics::received, tags);
         function("grpc_server_msg_sent_total", "Messages sent.", metrics, GrpcMethodMetrics::sent, tags);

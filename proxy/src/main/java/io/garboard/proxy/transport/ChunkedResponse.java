@@ -42,10 +42,6 @@ public final class ChunkedResponse {
         }
     }
 
-    public boolean hasBegun() {
-        return begun;
-    }
-
     /**
      * Sends a chunk, and takes ownership of it.
      *
