@@ -51,6 +51,8 @@ public final class ChainReader {
         RestorePlan plan = first;
         while (true) {
             plan = plan.expanded(store);
+            // A span can hide a fork of the timeline, and a fallback can start before one.
+            plan.lineage().requireSingleWriter(plan.chain());
             try {
                 return attempt.run(plan);
             } catch (UnreadableBackupException e) {

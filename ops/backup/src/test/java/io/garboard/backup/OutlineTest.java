@@ -1,6 +1,7 @@
 package io.garboard.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.time.Duration;
@@ -111,6 +112,27 @@ class OutlineTest {
         assertThat(deleted)
                 .as(replay)
                 .isEqualTo(new HashSet<>(retention.expired(whole, timeline, now, fulls -> fulls.subList(0, 1))));
+    }
+
+    @Test
+    void aForkWithinASpanStopsTheRestore() throws IOException {
+        write(true);
+        for (int i = 0; i < 20; i++) {
+            now = now.plusSeconds(10);
+            index -= i == 10 ? 10 : 0;
+            write(false);
+        }
+        RestoreTarget target = new RestoreTarget.AtRevision(index);
+        now = now.plus(Duration.ofHours(2));
+        write(false);
+        write(true);
+        Catalog outline = Catalog.outline(store).expandAround(store, target);
+
+        assertThatThrownBy(() ->
+                        ChainReader.withFallback(store, RestorePlan.of(outline, outline.heads(), target), plan -> {
+                            throw new IOException("the files are read");
+                        }))
+                .hasMessageContaining("two series of change files after revision 11");
     }
 
     @Test

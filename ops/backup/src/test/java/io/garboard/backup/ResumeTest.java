@@ -202,6 +202,25 @@ class ResumeTest {
     }
 
     @Test
+    void theFallbackFromADamagedFullBackupDoesNotCrossAFork() throws Exception {
+        SteppedWriter writer = new SteppedWriter(directory, store);
+        for (int revision : List.of(10, 20, 30, 50)) {
+            writer.save(revision, revision > 20 ? "new" : "a");
+        }
+        writer.pass(Duration.ofHours(1));
+        BackupFile damaged = writer.backUpNow(60);
+        writer.save(70);
+        addLostSeries(false);
+        RestorePlan newest = writer.plan(NEWEST);
+
+        assertThatThrownBy(() -> ChainReader.withFallback(store, newest, plan -> {
+                    assertThat(plan.chain()).startsWith(damaged);
+                    throw new UnreadableBackupException(damaged, "it is damaged");
+                }))
+                .hasMessageContaining("two series of change files after revision 20");
+    }
+
+    @Test
     void aFullBackupAtTheEndOfOneSeriesIsNotContinuedByTheOther() throws Exception {
         SteppedWriter writer = new SteppedWriter(directory, store);
         for (int revision : List.of(10, 20, 30, 70)) {
