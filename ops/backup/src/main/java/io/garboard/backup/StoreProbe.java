@@ -56,16 +56,16 @@ final class StoreProbe {
         }
         interval.begin(clock.instant());
         BackupFile probed = newest;
-        Set<FileKey> keys = open(saved, chain);
-        if (store instanceof EncryptedStore encrypted) {
-            try {
+        try {
+            Set<FileKey> keys = open(saved, chain);
+            if (store instanceof EncryptedStore encrypted) {
                 check(encrypted, keys, saved, chain.get(0));
-            } catch (IOException e) {
-                // Retry the same files, so that the outage is reported until they pass.
-                interval.end();
-                newest = probed;
-                throw e;
             }
+        } catch (IOException e) {
+            // Retry the same files, so that the outage is reported until they pass.
+            interval.end();
+            newest = probed;
+            throw e;
         }
     }
 
@@ -91,7 +91,7 @@ final class StoreProbe {
     }
 
     /** Opens the newest backup files, and returns their wrapped data keys and that of the full backup. */
-    private Set<FileKey> open(SavedChain saved, List<BackupFile> chain) {
+    private Set<FileKey> open(SavedChain saved, List<BackupFile> chain) throws OutageException {
         long from = newest == null ? 0 : newest.index();
         List<BackupFile> files =
                 chain.stream().filter(file -> file.index() >= from).toList();
@@ -115,6 +115,8 @@ final class StoreProbe {
                     keys.add(key);
                 }
             }
+        } catch (OutageException e) {
+            throw e;
         } catch (IOException e) {
             // Leave it to TimelineKeeper's audit, which distinguishes a lost file from an outage, and reports both.
             LOG.debug("backup: probe failed: {}", e.toString());
@@ -124,10 +126,21 @@ final class StoreProbe {
     }
 
     private @Nullable FileKey open(BackupFile file) throws IOException {
-        if (store instanceof EncryptedStore encrypted) {
-            return encrypted.wrappedKey(file.name());
+        try {
+            if (store instanceof EncryptedStore encrypted) {
+                return encrypted.wrappedKey(file.name());
+            }
+            store.open(file.name()).close();
+            return null;
+        } catch (IOException e) {
+            // The audit only lists the store, so it would find nothing wrong with a listed file.
+            if (StoreListing.size(store, file.name()).isPresent()) {
+                throw new OutageException(
+                        "the store lists backup file " + file.name() + ", but it cannot be opened: "
+                                + UnreadableBackupException.reason(e),
+                        e);
+            }
+            throw e;
         }
-        store.open(file.name()).close();
-        return null;
     }
 }

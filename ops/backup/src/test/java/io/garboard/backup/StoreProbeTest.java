@@ -164,6 +164,25 @@ class StoreProbeTest {
         assertThat(task.gaps()).isZero();
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aStoreThatListsFilesButRefusesDownloadsIsAnOutage(boolean isEncrypted) throws Exception {
+        start(isEncrypted ? open() : files);
+        run(4, true);
+        files.refusesDownloads = true;
+        now = now.plusSeconds(3);
+        for (int i = 0; i < 3; i++) {
+            assertThatThrownBy(task.probe::step)
+                    .isInstanceOf(OutageException.class)
+                    .hasMessageContaining("the store denies access");
+        }
+        files.refusesDownloads = false;
+        run(5, true);
+
+        assertThat(fullBackups()).isOne();
+        assertThat(task.gaps()).isZero();
+    }
+
     @Test
     void aNewKeyServiceGetsAChainOfItsOwnWithoutAGap() throws Exception {
         Path previous = Files.move(directory.resolve("key"), directory.resolve("previous"));
