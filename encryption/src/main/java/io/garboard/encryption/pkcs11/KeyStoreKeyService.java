@@ -120,7 +120,11 @@ final class KeyStoreKeyService implements KeyEncryptionService {
     }
 
     private String currentLabel(KeyStore store) throws KeyServiceException, GeneralSecurityException {
+        // A PKCS#12 file ignores the case of labels, and lists them in lower case. A token does neither.
+        boolean ignoresCase = opener instanceof KeyStoreOpener.Pkcs12File;
         Optional<String> newest = Collections.list(store.aliases()).stream()
+                .filter(label -> label.regionMatches(ignoresCase, 0, prefix, 0, prefix.length()))
+                .map(label -> prefix + label.substring(prefix.length()))
                 .filter(label -> number(label).isPresent())
                 .max((one, other) ->
                         Long.compare(number(one).getAsLong(), number(other).getAsLong()));

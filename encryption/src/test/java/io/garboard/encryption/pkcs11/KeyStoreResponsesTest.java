@@ -57,6 +57,19 @@ final class KeyStoreResponsesTest {
         }
     }
 
+    /** The JDK lists a PKCS#12 file's labels in lower case, however they were written. */
+    @Test
+    void aFileServesAPrefixWithCapitals() throws Exception {
+        Map<String, String> options = new HashMap<>(new Pkcs12File(directory).options());
+        options.put("keyLabelPrefix", "Garboard-");
+        byte[] secret = new byte[32];
+        byte[] context = {1};
+        try (KeyEncryptionService service = open(options)) {
+            assertThat(service.check().currentKeyId()).isEqualTo("Garboard-1");
+            assertThat(service.unwrap(service.wrap(secret, context), context)).isEqualTo(secret);
+        }
+    }
+
     @Test
     void aStoreWithoutSuchAKeyIsRefusedWithTheLabel() throws Exception {
         Map<String, String> options = new HashMap<>(new Pkcs12File(directory).options());
