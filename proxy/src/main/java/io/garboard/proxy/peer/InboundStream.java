@@ -95,7 +95,7 @@ final class InboundStream implements Subscriber<HttpObject>, FrameReader.Sink {
         }
         response.write(headers.build());
         request.subscribe(this, loop, SubscriptionOption.WITH_POOLED_OBJECTS);
-        var check = loop.scheduleAtFixedRate(
+        var check = loop.scheduleWithFixedDelay(
                 Supervisor.supervised("peer-silence-check", () -> {
                     if (!receivedSinceCheck) {
                         end("no data received for " + silenceMillis + " ms");

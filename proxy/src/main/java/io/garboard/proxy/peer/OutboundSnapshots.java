@@ -43,7 +43,7 @@ final class OutboundSnapshots {
         var response = connection.execute(
                 HttpRequest.of(OutboundSnapshot.headers(context.config(), memberId, file.header()), send));
         long stallMillis = STALL_TIMEOUT_FACTOR * context.config().timing().silenceMillis();
-        var watch = loop.scheduleAtFixedRate(
+        var watch = loop.scheduleWithFixedDelay(
                 Supervisor.supervised("snapshot-stall-check", () -> {
                     if (!send.takeProgress()) {
                         send.fail("no progress for " + stallMillis + " ms");

@@ -203,7 +203,7 @@ final class PeerStream implements StreamRequest.Owner {
         if (opened != null && endpoint != null) {
             owner.up(this, opened, endpoint, headers.get(PeerProtocol.PROCESS, ""));
         }
-        timer = loop.scheduleAtFixedRate(
+        timer = loop.scheduleWithFixedDelay(
                 Supervisor.supervised("peer-probe", this::probe),
                 0,
                 context.config().timing().probeMillis(),
