@@ -263,6 +263,9 @@ final class UndeleteTrial {
                     .forEach(holders::add);
         }
         holders.add(new Name(NAMESPACE, "", name.namespace()));
+        if (name.type().equals(ApiObjects.ENDPOINTS)) {
+            holders.add(new Name(SERVICE, name.namespace(), name.name()));
+        }
         return holders;
     }
 
