@@ -109,25 +109,29 @@ public final class BoltWriter {
             throw new IllegalArgumentException("a key in bucket " + bucket + " does not follow the one before it");
         }
         if (!leaf.accepts(key.length, valueBytes)) {
-            endLeaf();
+            endLeaf(false);
         }
         lastKey = key;
         return leaf.addRow(key, valueBytes, 0);
     }
 
-    private void endLeaf() throws IOException {
+    private void endLeaf(boolean isLast) throws IOException {
         byte[] firstKey = leaf.firstKey();
-        addTo(0, firstKey, emit(leaf));
+        addTo(0, firstKey, emit(leaf), isLast);
     }
 
-    private void addTo(int level, byte[] key, long page) throws IOException {
+    /**
+     * Adds a child to a level's branch. The level's last child joins even a full branch, because bbolt panics when it
+     * rebalances a page that is its branch's only child.
+     */
+    private void addTo(int level, byte[] key, long page, boolean isLast) throws IOException {
         if (level == branches.size()) {
             branches.add(new PageBuilder(false));
         }
         PageBuilder branch = branches.get(level);
-        if (!branch.accepts(key.length, 0)) {
+        if (!isLast && !branch.accepts(key.length, 0)) {
             byte[] firstKey = branch.firstKey();
-            addTo(level + 1, firstKey, emit(branch));
+            addTo(level + 1, firstKey, emit(branch), false);
         }
         branch.addChild(key, page);
     }
@@ -156,7 +160,7 @@ public final class BoltWriter {
                             .putShort(Format.ROOT_BYTES + Format.FLAGS_AT, (short) Format.LEAF));
             return;
         }
-        endLeaf();
+        endLeaf(true);
         buckets.addRow(name, Format.ROOT_BYTES, Format.BUCKET)
                 .put(PageBuilder.blank(Format.ROOT_BYTES).putLong(0, finishBranches(0)));
         branches.clear();
@@ -174,7 +178,7 @@ public final class BoltWriter {
         if (isTop) {
             return page;
         }
-        addTo(level + 1, firstKey, page);
+        addTo(level + 1, firstKey, page, true);
         return finishBranches(level + 1);
     }
 

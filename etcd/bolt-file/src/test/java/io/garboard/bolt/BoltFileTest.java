@@ -208,4 +208,28 @@ class BoltFileTest {
             assertThat(read(write(content))).as("keys of %s bytes", keyBytes).isEqualTo(content);
         }
     }
+
+    /** bbolt panics if a deletion leaves a page too small, and the page has no sibling to merge with. */
+    @Test
+    void everyBranchHasAtLeastTwoChildren() throws IOException {
+        SplittableRandom random = new SplittableRandom(firstSeed);
+        Map<String, String> rows = new TreeMap<>();
+        // A page holds three of these keys, so the tree grows to four levels of branches.
+        while (rows.size() < 100) {
+            rows.put(text(random, 1_300), "01");
+            Map<String, Map<String, String>> content = Map.of("key", rows);
+            Path path = write(content);
+            assertThat(read(path)).isEqualTo(content);
+            ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(path)).order(ByteOrder.LITTLE_ENDIAN);
+            int at = 0;
+            while (at < bytes.limit()) {
+                if (bytes.getShort(at + Format.FLAGS_AT) == Format.BRANCH) {
+                    assertThat(bytes.getShort(at + Format.COUNT_AT))
+                            .as("children of a branch, with %s rows", rows.size())
+                            .isGreaterThan((short) 1);
+                }
+                at += (1 + bytes.getInt(at + Format.OVERFLOW_AT)) * BoltWriter.PAGE_BYTES;
+            }
+        }
+    }
 }
