@@ -100,6 +100,7 @@ final class SegmentAllocator {
         try {
             blank = new Blank(path, disk.create(path));
             for (long at = 0; at < options.segmentBytes() && !closed; at += ZeroFiller.CHUNK_BYTES) {
+                requireRoom(options.segmentBytes() - at + options.smallSegmentBytes());
                 ZeroFiller.writeChunk(blank.file(), at, options.segmentBytes());
                 fsync(blank.file());
                 if (at + ZeroFiller.CHUNK_BYTES < options.segmentBytes()) {
@@ -112,6 +113,24 @@ final class SegmentAllocator {
             blank = null;
         }
         prepared(blank);
+    }
+
+    /**
+     * Stops a preallocation before it fills the disk. A backend that ran out of space meanwhile would find the space
+     * free again, and blame its failed write on the disk.
+     */
+    private void requireRoom(long neededBytes) throws IOException {
+        long usableBytes;
+        try {
+            usableBytes = disk.usableBytes(directory);
+        } catch (IOException e) {
+            // In a chroot the mount may not be listed.
+            return;
+        }
+        if (usableBytes < neededBytes) {
+            throw new IOException("not enough disk space in " + directory + ": usableBytes=" + usableBytes
+                    + " neededBytes=" + neededBytes);
+        }
     }
 
     private synchronized void prepared(@Nullable Blank blank) {
