@@ -106,12 +106,6 @@ final class IncomingFiles {
         }
     }
 
-    boolean hasLeftOvers() {
-        synchronized (leftOvers) {
-            return !leftOvers.isEmpty();
-        }
-    }
-
     /**
      * An incoming snapshot, written to a file and verified block by block. After an interruption or a restart, the
      * transfer resumes after the last complete block. The tail is not fsynced, since rereading the file detects a torn

@@ -43,7 +43,6 @@ class IncomingFilesTest {
         IncomingFiles files = files();
         files.deleteLeftOvers(20);
         assertThat(disk.list(DIRECTORY)).containsExactly(ahead);
-        assertThat(files.hasLeftOvers()).isTrue();
     }
 
     @Test
@@ -53,7 +52,6 @@ class IncomingFilesTest {
         files.deleteLeftOvers(20);
         files.deleteLeftOvers(25);
         assertThat(disk.list(DIRECTORY)).isEmpty();
-        assertThat(files.hasLeftOvers()).isFalse();
     }
 
     @Test
