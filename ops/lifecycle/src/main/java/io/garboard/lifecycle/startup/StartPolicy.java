@@ -172,8 +172,9 @@ public record StartPolicy(DirState state, @Nullable Finding finding, StartFlags 
                             .then(Action.REJOIN_EMPTY));
 
         } else if (isCorrupt()) {
-            boolean hasSource = (state.replaceable() && !force) || (state.walFromStart() && !state.rebuilding());
-            return hasSource ? new Step.Quarantine() : new Step.Salvage(flags.dropDamagedRows());
+            boolean hasPeers = state.replaceable() && !force;
+            boolean hasSource = hasPeers || (state.walFromStart() && !state.rebuilding());
+            return hasSource ? new Step.Quarantine(hasPeers) : new Step.Salvage(flags.dropDamagedRows());
         } else if (force && hasFinding(Finding.Kind.INCOMPLETE_BACKEND)) {
             KeptCopy copy = state.copies().stream()
                     .filter(each -> each.temporary() && each.hasBackend() && each.hasWal())

@@ -181,11 +181,12 @@ public final class Startup {
                         "no other member can supply the data: going back to the corrupt backend in {}",
                         back.copy().dir().root());
                 swap.putBack(back.copy());
-            } else if (policy.state().replaceable() || hasWholeWal(policy.state())) {
+            } else if (step instanceof Step.Quarantine quarantine
+                    && (quarantine.hasPeers() || hasWholeWal(policy.state()))) {
                 LOG.error(
                         "the backend is corrupt, check the disk: {}. It is quarantined and will be rebuilt from {}",
                         policy.findingText(),
-                        policy.state().replaceable() ? "the other members" : "the WAL");
+                        quarantine.hasPeers() ? "the other members" : "the WAL");
                 swap.quarantine();
             } else {
                 salvage(policy, flags.dropDamagedRows());

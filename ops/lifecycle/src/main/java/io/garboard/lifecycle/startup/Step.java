@@ -19,8 +19,8 @@ public sealed interface Step {
 
     record Convert(String from, String to) implements Step {}
 
-    /** Sets the corrupt backend aside, to rebuild it from the WAL and the other members. */
-    record Quarantine() implements Step {}
+    /** Sets the corrupt backend aside to rebuild it: from the WAL alone, unless {@code hasPeers}. */
+    record Quarantine(boolean hasPeers) implements Step {}
 
     /** Goes back to the quarantined backend, since no other member is left to rebuild it from. */
     record PutBack(KeptCopy copy) implements Step {}
