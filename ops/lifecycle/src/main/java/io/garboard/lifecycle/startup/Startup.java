@@ -3,12 +3,18 @@ package io.garboard.lifecycle.startup;
 import io.garboard.core.datadir.BackendOpener;
 import io.garboard.core.datadir.DataDir;
 import io.garboard.core.datadir.Exclusion;
+import io.garboard.core.datadir.Name;
 import io.garboard.core.datadir.Swap;
 import io.garboard.core.member.bootstrap.MemberStorage;
 import io.garboard.core.member.state.ClusterSettings;
+import io.garboard.core.raft.LogPosition;
+import io.garboard.core.storage.AppliedPosition;
+import io.garboard.core.wal.DamagedLog;
 import io.garboard.core.wal.WalIdentity;
 import io.garboard.core.wal.WriteAheadLog;
 import io.garboard.lifecycle.selfmanaged.ClusterGoal;
+import io.garboard.spi.storage.ReadView;
+import io.garboard.spi.storage.StateMachineStorage;
 import io.garboard.spi.storage.StorageException;
 import java.io.IOException;
 import java.util.HashSet;
@@ -181,8 +187,7 @@ public final class Startup {
                         "no other member can supply the data: going back to the corrupt backend in {}",
                         back.copy().dir().root());
                 swap.putBack(back.copy());
-            } else if (step instanceof Step.Quarantine quarantine
-                    && (quarantine.hasPeers() || hasWholeWal(policy.state()))) {
+            } else if (step instanceof Step.Quarantine quarantine && (quarantine.hasPeers() || hasWholeWal(policy))) {
                 LOG.error(
                         "the backend is corrupt, check the disk: {}. It is quarantined and will be rebuilt from {}",
                         policy.findingText(),
@@ -209,9 +214,30 @@ public final class Startup {
     }
 
     /** Reads the whole WAL, since the only member has nothing else to rebuild its backend from. */
-    private boolean hasWholeWal(DirState state) throws IOException {
-        WalIdentity identity = state.identity();
-        return identity != null && WriteAheadLog.hasAllEntries(dir.disk(), dir.wal(), identity);
+    private boolean hasWholeWal(StartPolicy policy) throws IOException {
+        WalIdentity identity = policy.state().identity();
+        if (identity == null || !WriteAheadLog.hasAllEntries(dir.disk(), dir.wal(), identity)) {
+            return false;
+        }
+        // A WAL that is older than the backend, or was cut short, looks intact by itself.
+        LogPosition applied = appliedByCorruptBackend(policy);
+        if (applied.index() == 0) {
+            return true;
+        }
+        DamagedLog log = DamagedLog.read(dir.disk(), dir.wal(), identity, applied);
+        return log == null ? !WriteAheadLog.isBlank(dir.disk(), dir.wal()) : !log.endsBeforeApplied();
+    }
+
+    /** Returns the last entry that the backend has applied, or the start of the log if that is unreadable. */
+    private LogPosition appliedByCorruptBackend(StartPolicy policy) {
+        try (StateMachineStorage backend = host.backends(policy.backend(false)).open(dir.path(Name.STORAGE));
+                ReadView view = backend.openReadView()) {
+            AppliedPosition applied = AppliedPosition.of(view);
+            return new LogPosition(applied.index(), applied.term());
+        } catch (StorageException e) {
+            LOG.warn("cannot check that the WAL has every write of the corrupt backend: {}", e.getMessage());
+            return LogPosition.START;
+        }
     }
 
     DataDir dir() {

@@ -70,6 +70,14 @@ class RebuildFromWalTest {
         assertThat(dir.has(Name.REBUILD)).isTrue();
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {0, 4})
+    void aWalThatEndsBeforeTheBackendIsNoSource(int entries) throws Exception {
+        createCorruptMember(entries, 5);
+
+        assertKeepsTheBackend(false);
+    }
+
     @Test
     void aWholeWalRebuildsABackendWhoseAppliedIndexIsUnreadable() throws Exception {
         createCorruptMember(5, 5);
