@@ -306,6 +306,29 @@ class PlanTest {
     }
 
     @Test
+    void aVolumeIsNotRestoredIfItsClaimIsCreatedAnewAfterThePlan() throws IOException {
+        String claim = "persistentvolumeclaims/shop/data";
+        put(claim, "", ",'spec':{'volumeName':'v'}");
+        put("clusterroles/tenant", "", "");
+        String spec = ",'spec':{'persistentVolumeReclaimPolicy':'Delete',"
+                + "'claimRef':{'namespace':'shop','name':'data','uid':'" + claim + "'}}";
+        put("persistentvolumes/v", "", spec);
+        // This one shares a transaction with its owner.
+        put(
+                "persistentvolumes/owned",
+                ownedBy("rbac.authorization.k8s.io/v1", "ClusterRole", "clusterroles/tenant"),
+                spec);
+        before = store.delete(claim, "clusterroles/tenant", "persistentvolumes/v", "persistentvolumes/owned") - 1;
+        List<Step> plan = plan(Selection.ofRange(Store.REGISTRY, Store.REGISTRY.directory()), false);
+        store.put(claim, Store.object("Thing", "new", "", ""));
+
+        Map<String, String> done = write(plan);
+
+        assertThat(store.all()).containsOnlyKeys("namespaces/shop", claim, "clusterroles/tenant");
+        assertThat(done.get("persistentvolumes/v")).startsWith("BLOCKED its claim was not restored");
+    }
+
+    @Test
     void aClaimThatCannotBeRestoredFailsTheRun() throws IOException {
         put("persistentvolumeclaims/shop/raced", "", "");
         put("persistentvolumeclaims/shop/stuck", TERMINATING, "");

@@ -55,7 +55,7 @@ public final class PlanWriter {
                 pause.accept(batch.pause());
             }
             if (batch.steps().size() > 1
-                    && batch.steps().stream().noneMatch(this::hasNoRestoredOwner)
+                    && batch.steps().stream().noneMatch(step -> hasNoRestoredOwner(step) || hasNoRestoredClaim(step))
                     && tryWrite(batch.steps())) {
                 batch.steps().forEach(step -> results.put(step.key(), step));
             } else {
@@ -73,9 +73,19 @@ public final class PlanWriter {
         return !owners.isEmpty() && notRestored.containsAll(owners);
     }
 
+    /** A volume's guard only checks that its claim's key exists, so a new claim of that name would pass it. */
+    private boolean hasNoRestoredClaim(Step step) {
+        return registry.parse(step.key()).resource().equals("persistentvolumes")
+                && step.requireWrite().containers().stream().anyMatch(notRestored::contains);
+    }
+
     private Step writeAlone(Step step) throws IOException {
         if (hasNoRestoredOwner(step)) {
             return markNotRestored(step, Action.SKIP, "its owner was not restored");
+        }
+        if (hasNoRestoredClaim(step)) {
+            return markNotRestored(
+                    step, Action.BLOCKED, "its claim was not restored, so the volume's storage could be deleted");
         }
         if (tryWrite(List.of(step))) {
             return step;
