@@ -215,6 +215,22 @@ class ReplanningTest {
     }
 
     @Test
+    void anEncryptedNamespaceOrDefinitionNeedsARevisionEvenWithoutItsContents() throws IOException {
+        store.put("namespaces/shop", SEALED);
+        for (String key : List.of("namespaces/old", DEFINITION)) {
+            String resource = key.equals(DEFINITION) ? "crd" : "ns";
+            long intact = store.put(key, SEALED + "intact");
+            store.put(key, SEALED + "terminating");
+            store.delete(key);
+            assertThat(undelete(resource, 0))
+                    .first()
+                    .asString()
+                    .startsWith("BLOCKED " + key + " it is encrypted, so this version may be marked for deletion");
+            assertThat(undelete(resource, intact)).first().asString().startsWith("CREATE " + key);
+        }
+    }
+
+    @Test
     void nothingIsWrittenThatTheApiServerCouldNotRead() throws IOException {
         put("secrets/shop/clear");
         store.delete("secrets/shop/clear");

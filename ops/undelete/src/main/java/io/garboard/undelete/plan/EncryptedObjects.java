@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
 final class EncryptedObjects {
 
     /** Objects of these resources get a deletionTimestamp before they go, as custom resources with a finalizer do. */
-    private static final Set<String> MARKED_FIRST = Set.of("persistentvolumeclaims", "persistentvolumes", "pods");
+    private static final Set<String> MARKED_FIRST =
+            Set.of("namespaces", Resource.DEFINITIONS, "persistentvolumeclaims", "persistentvolumes", "pods");
 
     private final LiveCluster cluster;
     private final Selection selection;
