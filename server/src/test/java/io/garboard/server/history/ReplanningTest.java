@@ -160,6 +160,20 @@ class ReplanningTest {
         assertBegin(again(), "CREATE");
     }
 
+    /** A busy garbage collector can take longer than a run waits for it. */
+    @Test
+    void whatIsDeletedAfterItHadStayedIsNamedAndLeftAlone() throws IOException {
+        put(WEB);
+        store.delete(WEB);
+        undelete(WEB, 0);
+        done.settle();
+
+        store.delete(WEB);
+
+        assertThat(retry()).containsExactly("SKIP " + WEB + " it was restored, and has been deleted again since");
+        assertThat(retry()).isEmpty();
+    }
+
     @Test
     void aNamespaceOwnsObjectsOutsideAndAServiceItsEndpoints() throws IOException {
         put("clusterroles/reader", "namespaces/shop");

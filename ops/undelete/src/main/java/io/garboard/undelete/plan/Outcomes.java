@@ -122,6 +122,9 @@ public final class Outcomes {
         if (before.action() == Action.BLOCKED && !retriesBlocked) {
             return before;
         }
+        if (settled.contains(key) && registry.directoryOf(key) != null && (live == null || before.write() == null)) {
+            return Step.of(key, Action.SKIP, "it was restored, and has been deleted again since");
+        }
         boolean isFinal = settled.contains(key) || registry.directoryOf(key) == null;
         if (before.write() != null && (isFinal || (live != null && KubernetesObject.isEncrypted(live.getValue())))) {
             return Step.of(key, Action.KEEP, "");
