@@ -65,6 +65,13 @@ final class PacedCall<I, O> implements AutoCloseable {
                 throw new AssertionError(method.getFullMethodName() + " hangs");
             }
         }
+        if (arrival.status.getCode() == Status.Code.INTERNAL
+                && String.valueOf(arrival.status.getDescription()).startsWith("RST_STREAM")) {
+            // A member resets the calls that a client leaves unread, and etcd's client then resumes a watch.
+            throw Status.UNAVAILABLE
+                    .withDescription("the member has reset a slow reader")
+                    .asRuntimeException();
+        }
         if (!arrival.status.isOk()) {
             throw arrival.status.asRuntimeException();
         }
