@@ -15,11 +15,16 @@ import java.util.regex.Pattern;
 public final class ErrorText {
     private static final Pattern CLASS_NAME = Pattern.compile("\\b(?:[a-z]\\w*\\.){2,}[\\w$]*(?:Exception|Error): ");
 
+    private static final Pattern QUOTED_OR_BREAK = Pattern.compile("'[^']*'|\\R\\s*");
+
     private ErrorText() {}
 
     public static String of(Throwable failure) {
-        return Printable.escape(
-                CLASS_NAME.matcher(describe(failure)).replaceAll("").strip());
+        String text = CLASS_NAME.matcher(describe(failure)).replaceAll("");
+        // Libraries and servers break longer messages into lines. A quoted value is the user's, and keeps its breaks.
+        return Printable.escape(QUOTED_OR_BREAK
+                .matcher(text.strip())
+                .replaceAll(found -> found.group().startsWith("'") ? "$0" : " "));
     }
 
     private static String describe(Throwable failure) {

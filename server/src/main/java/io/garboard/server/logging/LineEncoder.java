@@ -72,7 +72,10 @@ abstract class LineEncoder extends EncoderBase<ILoggingEvent> {
     /** The stack trace of the event's exception, or an empty text. */
     static String stackTrace(ILoggingEvent event) {
         IThrowableProxy thrown = event.getThrowableProxy();
-        return thrown == null ? "" : ThrowableProxyUtil.asString(thrown);
+        // Logback writes a missing message as "null".
+        return thrown == null
+                ? ""
+                : ThrowableProxyUtil.asString(thrown).replaceAll("(?m)(?<=Exception|Error): null$", "");
     }
 
     /**

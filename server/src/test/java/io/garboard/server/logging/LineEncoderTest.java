@@ -53,6 +53,15 @@ class LineEncoderTest {
     }
 
     @Test
+    void anExceptionWithoutAMessageIsShownByItsClass() {
+        event.setThrowableProxy(new ThrowableProxy(new IllegalStateException(null, new ArithmeticException())));
+
+        assertThat(encode(new LineEncoder.Console(), event))
+                .contains("java.lang.IllegalStateException\n", "java.lang.ArithmeticException\n")
+                .doesNotContain("Exception: null");
+    }
+
+    @Test
     void consoleLinesAreForPeople() {
         assertThat(encode(new LineEncoder.Console(), event))
                 .isEqualTo("2026-01-02T03:04:05.678901Z\twarn\tnode/RaftNode\tslow \"apply\" of x\\y\\n\t"
