@@ -161,26 +161,29 @@ class OperatorSimulationTest {
 
     /** In these seeds, one of two plain members restarts with another CA, so neither has a quorum. */
     @ParameterizedTest
-    @ValueSource(longs = {4821, 4919})
+    @ValueSource(longs = {4, 9})
     void aWrongCaIsNoReasonToForceANewCluster(long seed) {
-        OperatorSimulation simulation = new OperatorSimulation(seed, null);
-        simulation.run();
+        OperatorSimulation simulation = new OperatorSimulation(seed, null, Kind.PLAIN);
+        simulation.run(Mistake.WRONG_CA);
 
-        assertThat(simulation.counts).containsKey("WRONG_CA").doesNotContainKey("followed: FORCE_NEW_CLUSTER");
+        assertThat(simulation.counts)
+                .containsKey("followed: CHECK_CERTIFICATES")
+                .doesNotContainKey("followed: FORCE_NEW_CLUSTER");
     }
 
+    /** The first mistake leaves a member whose flags name only itself. */
     @Test
     void aClusterThatBootstrapsBehindAWrongCaIsFoundAndStopped() {
-        OperatorSimulation simulation = new OperatorSimulation(3057, null);
-        simulation.run();
+        OperatorSimulation simulation = new OperatorSimulation(18, null, Kind.PLAIN);
+        simulation.run(Mistake.ONLY_DISK_ROLLED_BACK, Mistake.WRONG_CA);
 
         assertThat(simulation.counts).containsKey("bootstraps behind a wrong CA");
     }
 
     @Test
     void theOnlyPeerOfASecondClusterContinuesByForce() {
-        OperatorSimulation simulation = new OperatorSimulation(1607, null);
-        simulation.run();
+        OperatorSimulation simulation = new OperatorSimulation(14, null, Kind.PLAIN);
+        simulation.run(Mistake.ONLY_DISK_ROLLED_BACK, Mistake.WRONG_CA);
 
         assertThat(simulation.counts).containsKeys("bootstraps behind a wrong CA", "followed: FORCE_NEW_CLUSTER");
     }

@@ -59,7 +59,8 @@ public record RecoveryCheck(
             return MemberCheck.NO_LEADER.withNextStep("Another member is running, but the TLS handshake with it fails. "
                     + LinkAdvice.forRunningMember(LinkError.Kind.TLS));
         }
-        if (member.metrics().value(MemberMetric.ENGINE_REBUILDING) == 1) {
+        if (member.metrics().value(MemberMetric.ENGINE_REBUILDING) == 1
+                && member.metrics().value(MemberMetric.LOG_LACKS_ENTRIES) == 1) {
             return MemberCheck.NO_LEADER.withNextStep(
                     "This member's backend was corrupt, and it waits for a leader to replace it. Start the missing members with their disks, and check the network between them. "
                             + "Only if every member says this, stop them, and restore a backup; writes since then are lost. Without a backup, see troubleshooting.md#disk-corruption.");

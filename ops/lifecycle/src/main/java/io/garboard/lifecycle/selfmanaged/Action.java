@@ -31,7 +31,7 @@ public enum Action {
             "Repair it, or set restore: {id: NEW-ID} on every member to go back to the newest backup; writes since then are lost"),
 
     NO_BACKUP(
-            "To keep what is readable, see troubleshooting.md#disk-corruption. To start empty instead, move every member's data aside; all writes are lost"),
+            "To keep what is readable, see troubleshooting.md#disk-corruption. Only if no disk has usable data, and you want to start empty, move every member's data aside; all writes are lost"),
 
     // Advice about the member list.
     SAME_LIST("Give every member the same initial-cluster, which lists them all"),

@@ -422,11 +422,7 @@ public final class Reconciler {
             findings.add(0, name + " has no usable data");
             Waiting blank = new Waiting(Reason.NO_QUORUM, String.join("; ", findings));
             Backups.Listing listing = backups.list(null);
-            return reachesAll
-                    ? blank.withRestoreAdvice(listing)
-                    : blank.withBackups(listing)
-                            .withUnreachableAdvice(
-                                    peers, Action.LIST_AND_RESTORE, Action.initialClusterOf(List.of(status())));
+            return reachesAll ? blank.withRestoreAdvice(listing) : blank.withRestoreAdvice(listing, peers, status());
         }
         return Waiting.noQuorum(
                 findings.isEmpty() ? "no leader is elected" : String.join("; ", findings), status(), goal, peers);

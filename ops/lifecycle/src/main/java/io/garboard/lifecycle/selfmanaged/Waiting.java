@@ -160,6 +160,15 @@ public record Waiting(Reason reason, String cause, List<Advice> advice) {
                         });
     }
 
+    /** Adds the same for a member that does not reach all of its peers, which may have the data. */
+    public Waiting withRestoreAdvice(Backups.Listing backups, Survey peers, ManagedStatus own) {
+        return withBackups(backups)
+                .withUnreachableAdvice(
+                        peers,
+                        backups.lineages() == Backups.Lineages.NONE ? Action.NO_BACKUP : Action.LIST_AND_RESTORE,
+                        Action.initialClusterOf(List.of(own)));
+    }
+
     /** Adds the time and revision of the newest backups to the cause, so that the loss of a restore is known. */
     public Waiting withBackups(Backups.Listing backups) {
         String found =

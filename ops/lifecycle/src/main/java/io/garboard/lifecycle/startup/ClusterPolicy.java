@@ -131,6 +131,10 @@ record ClusterPolicy(
                 && unusable.stream().noneMatch(peer -> setting.decision().isRecordedBy(peer))) {
             return obstacleToCreatingCluster();
         }
+        List<ManagedStatus> importing = peers().where(peer -> peer.getState() == State.ETCD);
+        if (!importing.isEmpty()) {
+            return new Waiting(Reason.JOINING, names(importing) + " have etcd's data, and have not imported it yet");
+        }
         if (own.getState() != State.EMPTY || !unusable.isEmpty()) {
             return new Waiting(
                             Reason.UNUSABLE_DATA,

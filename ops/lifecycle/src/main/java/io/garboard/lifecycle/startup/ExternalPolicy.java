@@ -96,13 +96,8 @@ record ExternalPolicy(ManagedStatus own, String finding, boolean hasVoters, Clus
         if (!hasVoters && peers.responses().isEmpty() && peers.errors().isEmpty()) {
             return new Waiting(Reason.UNUSABLE_DATA, cause).withRestoreAdvice(backups);
         }
-        boolean hasBackup = backups.lineages() != Backups.Lineages.NONE;
         return new Waiting(Reason.UNUSABLE_DATA, cause + ", and reaches no member that has any" + errors())
-                .withBackups(backups)
-                .withUnreachableAdvice(
-                        peers,
-                        hasBackup ? Action.LIST_AND_RESTORE : Action.NO_BACKUP,
-                        Action.initialClusterOf(List.of(own)));
+                .withRestoreAdvice(backups, peers, own);
     }
 
     /** Returns the errors of the members that were asked, to append to a cause; empty if there are none. */

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -221,6 +222,22 @@ class ClusterPolicyTest {
         return step instanceof Step.Wait wait
                 ? wait.waiting().reason().name()
                 : step.getClass().getSimpleName();
+    }
+
+    @Test
+    void etcdsDataIsNoReasonToRestore() {
+        Survey survey = new Survey(
+                Map.of(
+                        WANTED.get(1).getPeerUrlsList(), status(1, "ETCD"),
+                        WANTED.get(2).getPeerUrlsList(), status(2, "ETCD")),
+                Map.of());
+        Peers peers = new Peers(survey, CANDIDATE, true, false, () -> Backups.Listing.EMPTY, false, null);
+        ClusterGoal goal = new ClusterGoal(WANTED, true, true, null, null);
+
+        Step step = new ClusterPolicy(status(0, "EMPTY"), "", true, false, goal, peers).decide();
+
+        assertThat(((Step.Wait) step).waiting().text())
+                .isEqualTo("[m2, m3] have etcd's data, and have not imported it yet");
     }
 
     private static ManagedStatus status(int number, String kind) {
