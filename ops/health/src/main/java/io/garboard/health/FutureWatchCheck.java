@@ -56,7 +56,9 @@ public final class FutureWatchCheck implements Check {
         watches.stream()
                 .filter(watch -> isAhead.getOrDefault(watch.id(), false))
                 .collect(Collectors.toMap(
-                        watch -> watch.address().replaceFirst(":\\d+$", ""), FutureWatch::startRevision, Math::max))
+                        watch -> watch.address().replaceFirst("^/?(.*):\\d+$", "$1"),
+                        FutureWatch::startRevision,
+                        Math::max))
                 .forEach((host, revision) -> found.accept(ProblemCode.CLIENT_AHEAD
                         .of("The client at " + host + " watches Kubernetes' keys from revision " + revision
                                 + ", which the cluster had not reached")

@@ -44,7 +44,8 @@ class FutureWatchCheckTest {
             reads::add);
 
     private void watch(long id, String key, long start) {
-        watches.add(new FutureWatch(id, "10.0.0.7:" + (40_000 + id), ByteString.copyFromUtf8(key), start));
+        // A caller's address is the text of an InetSocketAddress.
+        watches.add(new FutureWatch(id, "/10.0.0.7:" + (40_000 + id), ByteString.copyFromUtf8(key), start));
     }
 
     private List<String> problems() {
@@ -63,7 +64,7 @@ class FutureWatchCheckTest {
         watch(2, "/registry/secrets/", 40);
         assertThat(problems()).isEmpty();
         confirmRead();
-        assertThat(problems()).singleElement().asString().contains("10.0.0.7 watches", "revision 50");
+        assertThat(problems()).singleElement().asString().contains("at 10.0.0.7 watches", "revision 50");
 
         revision = 100;
         assertThat(problems()).hasSize(1);
