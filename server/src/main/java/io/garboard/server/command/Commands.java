@@ -141,7 +141,8 @@ public final class Commands implements Runnable {
                 && !given.contains("--help")
                 && !given.contains("-h")
                 && List.of("server", "proxy").contains(moved.get(0))) {
-            return misused(new ParameterException(root, "put the flags after \"" + moved.get(0) + "\""));
+            return misused(new ParameterException(
+                    root.getSubcommands().get(moved.get(0)), "put the flags after \"" + moved.get(0) + "\""));
         }
         return root.execute(moved.toArray(String[]::new));
     }
@@ -186,7 +187,8 @@ public final class Commands implements Runnable {
         CommandLine command = e.getCommandLine();
         PrintWriter err = command.getErr();
         err.println(problem(e));
-        if (e instanceof UnmatchedArgumentException) {
+        // The usage would push the error off the screen. It is printed only to list the choices for a missing command.
+        if (e instanceof UnmatchedArgumentException || command.getSubcommands().isEmpty()) {
             err.println("Run '" + command.getCommandSpec().qualifiedName() + " --help' for usage.");
         } else {
             command.usage(err);

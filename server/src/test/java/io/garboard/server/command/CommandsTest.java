@@ -173,13 +173,30 @@ class CommandsTest {
     @Test
     void usageErrorShowsOrPointsToTheCommandsHelp() {
         assertThat(run("keyring", "init-local")).isEqualTo(ExitCode.USAGE);
-        assertThat(err()).startsWith("Missing required option: '--file=FILE'\nUsage: garboard keyring init-local ");
+        assertThat(err())
+                .isEqualTo(
+                        "Missing required option: '--file=FILE'\nRun 'garboard keyring init-local --help' for usage.\n");
+        assertThat(run("keyring")).isEqualTo(ExitCode.USAGE);
+        assertThat(err()).contains("Usage: garboard keyring ", "rotate-kek");
         assertThat(run("keyring", "rotate")).isEqualTo(ExitCode.USAGE);
         assertThat(err())
                 .startsWith("unknown command \"rotate\"")
                 .endsWith("\nRun 'garboard keyring --help' for usage.\n");
         assertThat(run("bench")).isEqualTo(ExitCode.USAGE);
         assertThat(err()).contains("bin/garboard bench");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            backup restore --backup-config b --data-dir d --to noonish | noonish
+            backup restore --to-revision ten                           | ten
+            snapshot restore                                           | FILE
+            undelete --namespace                                       | --namespace
+            --name a server                                            | put the flags after
+            """)
+    void aWrongOrMissingValueIsNotBuriedByTheUsage(String line, String error) {
+        assertThat(run(line.split(" "))).isEqualTo(ExitCode.USAGE);
+        assertThat(err()).hasLineCount(2).contains(error).endsWith(" --help' for usage.\n");
     }
 
     @Test
