@@ -252,7 +252,7 @@ class ManifestsTest {
                 "--set=garboard.image=garboard:1,garboard.fullnameOverride=plane");
     }
 
-    private Process startApiServer() throws IOException {
+    private Process startApiServer() throws IOException, InterruptedException {
         // bin/garboard might rebuild the jar under other tests.
         Path launcher = Files.writeString(
                 directory.resolve("launcher"),
@@ -271,7 +271,11 @@ class ManifestsTest {
                         "--peer-port=" + ServerProcess.somePort()));
         // Children would kill only the script, and orphan its servers.
         Runtime.getRuntime().addShutdownHook(new Thread(local::destroy));
-        await(local, log, () -> Files.readString(log).contains("export KUBECONFIG="));
+        await(local, log, () -> Files.readString(log).matches("(?s).*export KUBECONFIG=.*export ETCDCTL_KEY=.*\n"));
+        // Only an administrator may read the keyring, so this proves all the printed ETCDCTL variables.
+        String script = "eval \"$(grep ^export \"$1\")\"; \"$0\" keyring status";
+        assertThat(run(List.of("bash", "-ec", script, launcher.toString(), log.toString())))
+                .isNotEmpty();
         return local;
     }
 
