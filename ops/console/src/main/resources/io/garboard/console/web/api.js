@@ -1,5 +1,7 @@
 // Calls the member that served the page. The token is kept only in memory, so a reload signs the user out.
-const NOT_PERMITTED = /user name is empty|invalid auth token|permission denied/;
+
+// Only etcd's errors ask for a sign-in: a key file or a key service may say "permission denied" too.
+const NOT_PERMITTED = /etcdserver: (user name is empty|invalid auth token|permission denied)/;
 const SIGN_IN = '/v3/auth/authenticate';
 
 let token = '';
