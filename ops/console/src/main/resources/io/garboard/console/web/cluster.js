@@ -16,7 +16,7 @@ export function cluster(page) {
       as: (entries) => (entries < 0 ? 'unknown' : entries ? plural(entries, 'entry', 'entries') : 'up to date'),
     },
     { name: 'Disk in use', of: (member) => Number(member.disk_in_use_bytes ?? 0), as: disk },
-    { name: 'Engine', of: (member) => member.engine ?? 'unknown' },
+    { name: 'Backend', of: (member) => member.engine ?? 'unknown' },
     { name: 'Version', of: (member) => member.garboard_version ?? 'unknown' },
   ]);
   const facts = html('dl');

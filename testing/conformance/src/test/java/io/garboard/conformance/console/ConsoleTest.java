@@ -107,6 +107,7 @@ final class ConsoleTest {
             fill(client);
             browser.open("cluster");
             assertThat(browser.await("#view", "leader")).contains("Healthy", "--backup-config");
+            browser.await("#view table", "Backend");
 
             browser.await("#unprotected", "--console-token-file");
 
