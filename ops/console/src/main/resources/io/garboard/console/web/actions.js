@@ -17,8 +17,8 @@ export function actions(page) {
   );
 
   async function refresh() {
-    const { members = [] } = await ask('/v3/console/overview');
-    cards.forEach(({ show }) => show(members));
+    const { members = [], facts = [] } = await ask('/v3/console/overview');
+    cards.forEach(({ show }) => show(members, facts));
   }
   return refresh;
 }
@@ -45,15 +45,18 @@ function card(action, confirm, refresh) {
     outcome,
   );
   let members = [];
+  let off = false;
   let underWay = false;
 
   function tell() {
-    text.textContent = label?.hidden ? action.none(members) : action.effect(field?.value, members);
+    text.textContent = off || (label?.hidden ? action.none(members) : action.effect(field?.value, members));
     command.textContent = action.command(field?.value || '…');
   }
 
-  function show(next) {
+  function show(next, facts) {
     members = next;
+    off = action.off?.(facts);
+    command.hidden = button.hidden = Boolean(off);
     const choices = action.members?.(members);
     if (choices) {
       renew(

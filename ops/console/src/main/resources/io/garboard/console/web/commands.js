@@ -4,14 +4,18 @@ import { plural } from './format.js';
 const decimal = (id) => BigInt(`0x${id}`).toString();
 export const nameOf = (member) => member.name || member.id;
 const leaderOf = (members) => members.find((member) => member.role === 'LEADER');
+const says = (facts, name, start) => facts.some((fact) => fact.name === name && fact.text.startsWith(start));
+const withoutEncryption = (facts) => says(facts, 'encryption', 'off:') && 'Encryption is off: see --encryption-config.';
 
 /**
  * `members` returns the members that an operation can target, and `none` is the message if there are none.
  * `revision` marks an operation that takes a revision. `effect` returns the text of the confirmation.
+ * `off` returns a message if the overview's facts say that the operation's feature is off.
  */
 export const COMMANDS = [
   {
     title: 'Back up now',
+    off: (facts) => says(facts, 'backup', 'none:') && 'Backups are off: see --backup-config.',
     command: () => 'garboard backup now',
     effect: () => 'Backs up to the current revision and waits for the upload.',
     path: '/v3/console/backup',
@@ -71,6 +75,7 @@ export const COMMANDS = [
   },
   {
     title: 'Rotate the data key',
+    off: withoutEncryption,
     command: () => 'garboard keyring rotate-dek',
     effect: () =>
       'New values are encrypted with a new key once every member has it. Stored values are then rewritten with it.',
@@ -78,6 +83,7 @@ export const COMMANDS = [
   },
   {
     title: 'Rotate the key encryption key',
+    off: withoutEncryption,
     command: () => 'garboard keyring rotate-kek',
     effect: () => 'The keyring is wrapped with the newest key of the key service. No value is rewritten.',
     path: '/v3/console/rotate-kek',

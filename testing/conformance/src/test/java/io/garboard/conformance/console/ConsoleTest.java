@@ -134,6 +134,11 @@ final class ConsoleTest {
             put(client, "/registry/pods/busy/web-2", "y");
             browser.await("#view table", "/registry/pods/busy/web-2");
 
+            browser.open("actions");
+            assertThat(browser.await("#view", "Backups are off"))
+                    .contains("Encryption is off", "Compact…")
+                    .doesNotContain("Back up now…", "Rotate the data key…", "Rotate the key encryption key…");
+
             browser.open("activity");
             browser.await("#view h1", "Requests by client");
             // Counting begins with the page's first request, and it shows only the last seconds.
