@@ -61,7 +61,7 @@ public final class ConsoleService implements AutoCloseable {
         this.traffic = new TrafficMonitor(kubernetes, clock, System::nanoTime);
         this.space = new SpaceMonitor(keys, kubernetes, member.metrics(), clock, counting);
         this.overview = overview;
-        this.objects = new ObjectHistory(keys, kubernetes);
+        this.objects = new ObjectHistory(keys, new Deletions(member.watch(), member.metrics()), kubernetes);
         this.changes = new RecentChanges(member.watch(), clock);
         var unused = thread.scheduleWithFixedDelay(changes::sweep, 1, 1, TimeUnit.MINUTES);
     }

@@ -17,8 +17,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads up to 100 of an object's latest versions, back to its creation or the last compaction. The values of Secrets
- * are never returned, whatever the caller's permissions, and are not even decoded under a Secret's key. Calls block.
+ * Reads up to 100 of an object's latest versions, back to its creation or the last compaction. A recent deletion comes
+ * first, as version 0. The values of Secrets are never returned, whatever the caller's permissions, and are not even
+ * decoded under a Secret's key. Calls block.
  */
 final class ObjectHistory {
 
@@ -28,14 +29,16 @@ final class ObjectHistory {
     private static final Pattern SECRET = Pattern.compile("(?m)^kind: ['\"]?Secret['\"]?$");
 
     private final KeyReader keys;
+    private final Deletions deletions;
     private final KubernetesPrefixes kubernetes;
     private final long textCharsMax;
 
-    ObjectHistory(KeyReader keys, KubernetesPrefixes kubernetes) {
-        this(keys, kubernetes, TEXT_CHARS_MAX);
+    ObjectHistory(KeyReader keys, Deletions deletions, KubernetesPrefixes kubernetes) {
+        this(keys, deletions, kubernetes, TEXT_CHARS_MAX);
     }
 
-    ObjectHistory(KeyReader keys, KubernetesPrefixes kubernetes, long textCharsMax) {
+    ObjectHistory(KeyReader keys, Deletions deletions, KubernetesPrefixes kubernetes, long textCharsMax) {
+        this.deletions = deletions;
         this.textCharsMax = textCharsMax;
         this.kubernetes = kubernetes;
         this.keys = keys;
@@ -48,6 +51,13 @@ final class ObjectHistory {
                 .setNamespace(known.namespace())
                 .setName(known.name());
         long revision = 0;
+        if (rowAt(key, 0) == null) {
+            long deleted = deletions.last(key);
+            if (deleted > 0) {
+                response.addVersionsBuilder().setRevision(deleted);
+                revision = deleted - 1;
+            }
+        }
         long textChars = 0;
         while (response.getVersionsCount() < VERSIONS_MAX && textChars < textCharsMax) {
             KeyValue row = rowAt(key, revision);

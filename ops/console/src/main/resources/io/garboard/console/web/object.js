@@ -67,20 +67,23 @@ function shown(key, { resource, namespace, name, secret, versions = [] }) {
       'To bring this version back: ',
       html('code', {}, `garboard undelete ${target} --to-revision ${revision} --overwrite`),
     );
+  const deletions = Number(versions[0].version ?? 0) ? 0 : 1;
+  const kept = versions.slice(deletions);
   return [
     html('h2', {}, [resource, namespace, name].filter(Boolean).join(' / ')),
     html(
       'p',
       {},
       versions.length < VERSIONS_MAX
-        ? `${plural(versions.length, 'version is', 'versions are')} known, newest first. Compaction removes older ones. A member with little memory shows fewer versions of a large object.`
+        ? `${plural(kept.length, 'version is', 'versions are')} known, newest first. Compaction removes older ones. A member with little memory shows fewer versions of a large object.`
         : `The newest ${VERSIONS_MAX} versions, newest first.`,
     ),
     ...(secret ? [html('p', {}, html('strong', {}, 'This is a secret: its values are never shown.'))] : []),
-    ...versions.flatMap((version, i) =>
+    ...versions.slice(0, deletions).map((deletion) => html('p', { class: 'version' }, heading(deletion))),
+    ...kept.flatMap((version, i) =>
       secret || !version.yaml
         ? [html('p', { class: 'version' }, heading(version)), restoring(version)]
-        : [openable(version, versions[i + 1], i === 0, restoring(version))],
+        : [openable(version, kept[i + 1], i === 0, restoring(version))],
     ),
   ];
 }

@@ -17,6 +17,7 @@ import io.garboard.etcd.rpc.AuthRoleAddRequest;
 import io.garboard.etcd.rpc.AuthRoleGrantPermissionRequest;
 import io.garboard.etcd.rpc.AuthUserAddRequest;
 import io.garboard.etcd.rpc.AuthUserGrantRoleRequest;
+import io.garboard.etcd.rpc.DeleteRangeRequest;
 import io.garboard.etcd.rpc.PutRequest;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -121,6 +122,14 @@ final class ConsoleTest {
             assertThat(browser.await("#view", "round: 19"))
                     .contains("round: 18")
                     .containsPattern("garboard undelete leases/kube-system/hot --to-revision \\d+ --overwrite");
+
+            client.kv()
+                    .deleteRange(DeleteRangeRequest.newBuilder()
+                            .setKey(ByteString.copyFromUtf8("/registry/pods/quiet/db-0"))
+                            .build());
+            browser.open("object//registry/pods/quiet/db-0");
+            assertThat(browser.await("#view", "garboard undelete pods/quiet/db-0 --to-revision"))
+                    .containsSubsequence("1 version is known", ": deleted", ": version 1");
 
             browser.open("object/it's;gone");
             browser.await("#view", "garboard undelete --key='it'\\''s;gone'");
