@@ -11,6 +11,7 @@ import io.garboard.core.task.HeapShare;
 import io.garboard.etcd.mvcc.KeyValue;
 import io.garboard.etcd.rpc.RangeRequest;
 import io.garboard.etcd.wire.RangeResponse;
+import io.garboard.kubernetes.KubernetesObject;
 import io.garboard.kubernetes.ObjectText;
 import java.io.IOException;
 import java.util.regex.Pattern;
@@ -101,7 +102,10 @@ final class ObjectHistory {
     }
 
     private static ObjectVersion version(KeyValue row, boolean secret) {
-        String yaml = secret ? "" : ObjectText.yaml(row.getValue());
+        // A large object's YAML is cut before its kind, which follows its data.
+        boolean isHidden =
+                secret || KubernetesObject.headOf(row.getValue()).text("kind").equals("Secret");
+        String yaml = isHidden ? "" : ObjectText.yaml(row.getValue());
         return ObjectVersion.newBuilder()
                 .setRevision(row.getModRevision())
                 .setVersion(row.getVersion())

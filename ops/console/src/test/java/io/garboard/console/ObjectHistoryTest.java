@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.garboard.console.wire.ObjectResponse;
+import io.garboard.console.wire.ObjectVersion;
 import io.garboard.core.service.KubernetesPrefixes;
 import io.garboard.core.service.MemberMetric;
 import io.garboard.core.service.MemberMetrics;
@@ -129,5 +130,19 @@ class ObjectHistoryTest {
         var history = new ObjectHistory(new KeyReader(kv), deletions, KubernetesPrefixes.DEFAULT, 2_500).of(key);
 
         assertThat(history.getVersionsCount()).isEqualTo(3);
+    }
+
+    @Test
+    void aSecretUnderAnotherKeyIsHiddenEvenIfItsYamlIsCutBeforeItsKind() throws Exception {
+        ObjectResponse history = historyOf(
+                "{\"apiVersion\":\"v1\",\"kind\":\"Secret\",\"metadata\":{},\"data\":{\"a\":\"" + "x".repeat(300_000)
+                        + "\"}}",
+                0);
+
+        assertThat(history.getSecret()).isTrue();
+        assertThat(history.getVersionsList())
+                .isNotEmpty()
+                .extracting(ObjectVersion::getYaml)
+                .containsOnly("");
     }
 }
