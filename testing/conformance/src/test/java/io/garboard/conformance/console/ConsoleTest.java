@@ -17,6 +17,7 @@ import io.garboard.etcd.rpc.AuthRoleAddRequest;
 import io.garboard.etcd.rpc.AuthRoleGrantPermissionRequest;
 import io.garboard.etcd.rpc.AuthUserAddRequest;
 import io.garboard.etcd.rpc.AuthUserGrantRoleRequest;
+import io.garboard.etcd.rpc.DeleteRangeRequest;
 import io.garboard.etcd.rpc.PutRequest;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -107,6 +108,7 @@ final class ConsoleTest {
             fill(client);
             browser.open("cluster");
             assertThat(browser.await("#view", "leader")).contains("Healthy", "--backup-config");
+            browser.await("#view table", "Backend");
 
             browser.await("#unprotected", "--console-token-file");
 
@@ -121,6 +123,14 @@ final class ConsoleTest {
                     .contains("round: 18")
                     .containsPattern("garboard undelete leases/kube-system/hot --to-revision \\d+ --overwrite");
 
+            client.kv()
+                    .deleteRange(DeleteRangeRequest.newBuilder()
+                            .setKey(ByteString.copyFromUtf8("/registry/pods/quiet/db-0"))
+                            .build());
+            browser.open("object//registry/pods/quiet/db-0");
+            assertThat(browser.await("#view", "garboard undelete pods/quiet/db-0 --to-revision"))
+                    .containsSubsequence("1 version is known", ": deleted", ": version 1");
+
             browser.open("object/it's;gone");
             browser.await("#view", "garboard undelete --key='it'\\''s;gone'");
 
@@ -132,6 +142,11 @@ final class ConsoleTest {
             browser.await("#view", "0 changes");
             put(client, "/registry/pods/busy/web-2", "y");
             browser.await("#view table", "/registry/pods/busy/web-2");
+
+            browser.open("actions");
+            assertThat(browser.await("#view", "Backups are off"))
+                    .contains("Encryption is off", "Compact…")
+                    .doesNotContain("Back up now…", "Rotate the data key…", "Rotate the key encryption key…");
 
             browser.open("activity");
             browser.await("#view h1", "Requests by client");
