@@ -1,7 +1,7 @@
 package io.garboard.proxy;
 
 import com.sun.management.HotSpotDiagnosticMXBean;
-import io.garboard.core.task.HeapShare;
+import io.garboard.core.task.HeapLimit;
 import java.lang.management.ManagementFactory;
 
 /**
@@ -46,7 +46,7 @@ public record ConnectionLimits(
 
     /** Returns the limit on open streams across all connections: as many as fit into a quarter of the usable heap. */
     public int allStreams() {
-        return (int) Math.min(Integer.MAX_VALUE, HeapShare.usableBytes() / 4 / STREAM_BYTES);
+        return (int) Math.min(Integer.MAX_VALUE, HeapLimit.STREAMS.value() / STREAM_BYTES);
     }
 
     /** Returns the JVM's direct memory limit, which defaults to the maximum heap size. */

@@ -8,7 +8,7 @@ import io.garboard.core.service.KubernetesValue;
 import io.garboard.core.service.KvService;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.Responses;
-import io.garboard.core.task.HeapShare;
+import io.garboard.core.task.HeapLimit;
 import io.garboard.core.task.MemberThreads;
 import io.garboard.core.task.Poller;
 import io.garboard.etcd.mvcc.KeyValue;
@@ -44,7 +44,7 @@ public final class ClearSecrets implements AutoCloseable {
     private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
     private static final long INTERVAL_MILLIS = 5_000;
     private static final int KEYS_PER_PAGE = 5_000;
-    private static final long PAGE_BYTES = HeapShare.of(64 << 20);
+    private static final long PAGE_BYTES = HeapLimit.SCAN_PAGE.value();
     /** The page size when values are read. It is small, because one Secret can be a megabyte. */
     private static final int VALUES_PER_PAGE = 4;
     /** The most prefixes that are reported at a time, which bounds memory and the number of metric series. */

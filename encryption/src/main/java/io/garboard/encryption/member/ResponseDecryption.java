@@ -2,7 +2,7 @@ package io.garboard.encryption.member;
 
 import com.google.protobuf.ByteString;
 import io.garboard.core.error.EtcdError;
-import io.garboard.core.task.HeapShare;
+import io.garboard.core.task.HeapLimit;
 import io.garboard.encryption.member.EncryptionRules.UnusableValueException;
 import io.garboard.etcd.wire.WatchResponse;
 import java.lang.ref.SoftReference;
@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ResponseDecryption {
 
-    private static final long LARGE_BYTES = HeapShare.usableBytes() / 4;
+    private static final long LARGE_BYTES = HeapLimit.LARGE_WATCH_RESPONSE.value();
 
     final WatchResponse withoutEvents;
     private final int count;

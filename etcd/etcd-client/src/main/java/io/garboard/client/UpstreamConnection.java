@@ -1,7 +1,7 @@
 package io.garboard.client;
 
 import com.google.protobuf.MessageLite;
-import io.garboard.core.task.HeapShare;
+import io.garboard.core.task.HeapLimit;
 import io.grpc.MethodDescriptor;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -17,7 +17,7 @@ interface UpstreamConnection {
     int STREAM_WINDOW_BYTES = 1 << 20;
 
     /** The receive window of a client's watch on a {@link DirectConnection}. Hundreds fit into the watch budget. */
-    int WATCH_WINDOW_BYTES = (int) Math.min(STREAM_WINDOW_BYTES, HeapShare.usableBytes() / 2048);
+    int WATCH_WINDOW_BYTES = (int) Math.min(STREAM_WINDOW_BYTES, HeapLimit.UPSTREAM_WATCH_WINDOW.value());
 
     /** How long open calls may continue after a GOAWAY. A limit is needed because watches never end. */
     long DRAIN_SECONDS = 10;

@@ -5,7 +5,7 @@ import io.garboard.core.row.ResponseBuffer;
 import io.garboard.core.service.KvService;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.ResponseCallback;
-import io.garboard.core.task.HeapShare;
+import io.garboard.core.task.HeapLimit;
 import io.garboard.etcd.rpc.CompactionRequest;
 import io.garboard.etcd.rpc.CompactionResponse;
 import io.garboard.etcd.rpc.DeleteRangeRequest;
@@ -40,12 +40,12 @@ final class UpstreamKv implements KvService {
     private static final EtcdMethod<TxnRequest, TxnResponse> READ_ONLY_TXN =
             EtcdMethod.reads(KVGrpc.getTxnMethod(), TxnResponse.parser());
     private static final EtcdMethod<TxnRequest, TxnResponse> GATHERED_READS =
-            READ_ONLY_TXN.limitedTo((int) HeapShare.of(32 << 20));
+            READ_ONLY_TXN.limitedTo((int) HeapLimit.UPSTREAM_GATHERED_READS.value());
     private static final EtcdMethod<CompactionRequest, CompactionResponse> COMPACT =
             EtcdMethod.changes(KVGrpc.getCompactMethod(), CompactionResponse.parser());
 
     /** The limit on concurrent list requests. Each holds its first megabyte and a few copies of one row in memory. */
-    private static final int LISTS_MAX = (int) Math.max(2, HeapShare.usableBytes() / (12 << 20));
+    private static final int LISTS_MAX = (int) Math.max(2, HeapLimit.UPSTREAM_LISTS.value() >> 20);
 
     private final RangeTurns turns = new RangeTurns(LISTS_MAX);
     private final UpstreamCalls calls;

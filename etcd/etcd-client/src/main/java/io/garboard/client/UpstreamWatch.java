@@ -5,7 +5,7 @@ import io.garboard.core.error.EtcdError;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.WatchService;
 import io.garboard.core.service.WatchStream;
-import io.garboard.core.task.HeapShare;
+import io.garboard.core.task.HeapLimit;
 import io.garboard.etcd.rpc.WatchCancelRequest;
 import io.garboard.etcd.rpc.WatchCreateRequest;
 import io.garboard.etcd.rpc.WatchGrpc;
@@ -28,7 +28,7 @@ final class UpstreamWatch implements WatchService {
             EtcdMethod.reads(WatchGrpc.getWatchMethod(), WatchResponse.parser());
 
     private final ClusterRoute route;
-    private final WatchBudget budget = new WatchBudget(HeapShare.usableBytes() / 2, DirectMemory::freeBytes);
+    private final WatchBudget budget = new WatchBudget(HeapLimit.UPSTREAM_WATCHES.value(), DirectMemory::freeBytes);
 
     UpstreamWatch(ClusterRoute route) {
         this.route = route;

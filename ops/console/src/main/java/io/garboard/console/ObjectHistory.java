@@ -7,7 +7,7 @@ import io.garboard.console.wire.ObjectVersion;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.service.KubernetesKey;
 import io.garboard.core.service.KubernetesPrefixes;
-import io.garboard.core.task.HeapShare;
+import io.garboard.core.task.HeapLimit;
 import io.garboard.etcd.mvcc.KeyValue;
 import io.garboard.etcd.rpc.RangeRequest;
 import io.garboard.etcd.wire.RangeResponse;
@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 final class ObjectHistory {
 
     private static final int VERSIONS_MAX = 100;
-    private static final long TEXT_CHARS_MAX = HeapShare.of(64 << 20);
+    private static final long TEXT_CHARS_MAX = HeapLimit.CONSOLE_HISTORY.value();
     /** Recognizes a Secret by its YAML, in case it is stored under an unusual key. */
     private static final Pattern SECRET = Pattern.compile("(?m)^kind: ['\"]?Secret['\"]?$");
 

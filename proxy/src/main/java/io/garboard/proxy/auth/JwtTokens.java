@@ -8,7 +8,7 @@ import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.SignedJWT;
 import io.garboard.core.auth.AuthInfo;
 import io.garboard.core.auth.SignedTokens;
-import io.garboard.core.task.HeapShare;
+import io.garboard.core.task.HeapLimit;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -35,7 +35,7 @@ public final class JwtTokens implements SignedTokens {
 
     private static final Logger LOG = LoggerFactory.getLogger(JwtTokens.class);
     /** The cache of verified tokens is cleared when their total length exceeds this. */
-    private static final long VERIFIED_CHARS_MAX = HeapShare.of(16 << 20);
+    private static final long VERIFIED_CHARS_MAX = HeapLimit.VERIFIED_TOKENS.value();
 
     private final AtomicLong verifiedChars = new AtomicLong();
 

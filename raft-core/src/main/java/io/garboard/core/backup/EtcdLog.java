@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import io.garboard.core.command.AuthChange;
 import io.garboard.core.command.Command;
 import io.garboard.core.raft.LogPosition;
-import io.garboard.core.task.HeapShare;
+import io.garboard.core.task.HeapLimit;
 import io.garboard.etcd.auth.Role;
 import io.garboard.etcd.rpc.AuthRoleRevokePermissionRequest;
 import java.io.IOException;
@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class EtcdLog implements EtcdWal.EntryConsumer {
 
-    private static final long TAIL_BYTES_MAX = HeapShare.of(128L << 20);
+    private static final long TAIL_BYTES_MAX = HeapLimit.IMPORTED_WAL_TAIL.value();
 
     private final long appliedIndex;
     private final List<EtcdWal.Entry> tail = new ArrayList<>();

@@ -5,7 +5,7 @@ import io.garboard.core.mvcc.IndexNode.Leaf;
 import io.garboard.core.mvcc.IndexSnapshot.ChangeLog.Change;
 import io.garboard.core.mvcc.IndexSnapshot.ChangeLog.Chunk;
 import io.garboard.core.mvcc.KeyEntry.RevisionList;
-import io.garboard.core.task.HeapShare;
+import io.garboard.core.task.HeapLimit;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -212,7 +212,7 @@ final class IndexSnapshot {
         static final int CHUNK_CHANGES = 4096;
 
         /** The maximum number of chunks kept. Each retains up to 2 MiB of old tree nodes. */
-        static final int CHUNKS_MAX = (int) Math.max(2, HeapShare.of(32 << 20) >> 21);
+        static final int CHUNKS_MAX = (int) Math.max(2, HeapLimit.INDEX_CHANGES.value() >> 21);
 
         /** The creation ({@code delta} +1) or deletion (-1) of a key at revision {@code main}. */
         record Change(long main, KeyEntry entry, int delta) {}

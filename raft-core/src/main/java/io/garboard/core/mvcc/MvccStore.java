@@ -9,7 +9,7 @@ import io.garboard.core.row.RowDecryptor;
 import io.garboard.core.storage.BackendView;
 import io.garboard.core.storage.BufferedStorage;
 import io.garboard.core.storage.LocalRows;
-import io.garboard.core.task.HeapShare;
+import io.garboard.core.task.HeapLimit;
 import io.garboard.etcd.rpc.DeleteRangeRequest;
 import io.garboard.etcd.rpc.PutRequest;
 import io.garboard.etcd.rpc.RangeRequest;
@@ -67,7 +67,7 @@ public final class MvccStore {
      * every row of the key table, and attaches keys to their leases where those exist.
      */
     public MvccStore(BufferedStorage storage, LeaseRegistry leases) throws StorageException {
-        this(storage, leases, HeapShare.usableBytes() / 16);
+        this(storage, leases, HeapLimit.DELETE_EVENTS.value());
     }
 
     /** @param deletionBytesMax the heap limit for the DELETE events of one apply batch or one past revision */

@@ -1,7 +1,7 @@
 package io.garboard.core.node;
 
 import io.garboard.core.raft.MemberProgress;
-import io.garboard.core.task.HeapShare;
+import io.garboard.core.task.HeapLimit;
 import io.garboard.core.wal.WriteAheadLog;
 import java.io.IOException;
 import java.util.List;
@@ -16,12 +16,12 @@ import java.util.List;
 final class LogRetention {
 
     /** The limit on entries retained for lagging members. Each takes 20 bytes of heap in the WAL's index. */
-    private static final long ENTRIES_FOR_OTHERS = HeapShare.of(1 << 20);
+    private static final long ENTRIES_FOR_OTHERS = HeapLimit.WAL_ENTRIES.value();
     /**
      * The number of entries after which a new WAL segment is started. Without this limit, the in-memory index of one
      * segment of tiny entries could take too much of a small heap.
      */
-    private static final long SEGMENT_ENTRIES_MAX = HeapShare.of(1 << 20);
+    private static final long SEGMENT_ENTRIES_MAX = HeapLimit.WAL_ENTRIES.value();
 
     /** The factor by which the WAL may exceed its size limit while a follower is receiving a snapshot. */
     private static final int SNAPSHOT_FACTOR = 4;

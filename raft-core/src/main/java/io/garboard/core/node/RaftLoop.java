@@ -7,7 +7,7 @@ import io.garboard.core.raft.Membership;
 import io.garboard.core.raft.Message;
 import io.garboard.core.raft.RaftCore;
 import io.garboard.core.raft.Ready;
-import io.garboard.core.task.HeapShare;
+import io.garboard.core.task.HeapLimit;
 import io.garboard.core.task.Loop;
 import io.garboard.core.wal.WriteAheadLog;
 import java.io.IOException;
@@ -35,7 +35,7 @@ final class RaftLoop {
      * Limits unapplied bytes, because WAL replay reads faster than it applies and would fill a small heap. The limit is
      * lifted while this member has pending proposals, since those are in memory anyway.
      */
-    private static final long REPLAY_BYTES = HeapShare.of(128L << 20);
+    private static final long REPLAY_BYTES = HeapLimit.WAL_REPLAY.value();
 
     /** The largest entry that the Raft loop may apply itself, which is faster than waking the apply thread. */
     private static final long SMALL_ENTRY_BYTES = 16 << 10;

@@ -6,7 +6,7 @@ import io.garboard.core.raft.Message;
 import io.garboard.core.raft.Message.AppendResponse;
 import io.garboard.core.raft.RaftCore;
 import io.garboard.core.raft.Ready;
-import io.garboard.core.task.HeapShare;
+import io.garboard.core.task.HeapLimit;
 import io.garboard.core.task.Worker;
 import io.garboard.core.wal.WriteAheadLog;
 import java.io.IOException;
@@ -27,7 +27,7 @@ final class WalWriter {
     /** The limit on messages held back for one fsync. Further ones are dropped, since Raft tolerates message loss. */
     private static final int HELD_MESSAGES_MAX = 1024;
 
-    private static final long QUEUED_BYTES_MAX = HeapShare.of(64L << 20);
+    private static final long QUEUED_BYTES_MAX = HeapLimit.WAL_QUEUE.value();
     private static final int ENTRY_OVERHEAD_BYTES = 64;
 
     /** The entries that one fsync covers, and the messages to send after it. */

@@ -1,6 +1,6 @@
 package io.garboard.core.watch;
 
-import io.garboard.core.task.HeapShare;
+import io.garboard.core.task.HeapLimit;
 import java.time.Duration;
 
 /**
@@ -45,15 +45,15 @@ public record WatchConfig(
         return new WatchConfig(
                 16_384,
                 4L << 20,
-                HeapShare.of(128L << 20),
+                HeapLimit.WATCH_RESPONSE_QUEUES.value(),
                 20_000,
-                HeapShare.of(32L << 20),
+                HeapLimit.WATCH_PUBLISHED_EVENTS.value(),
                 1_000,
                 1L << 20,
                 65_536,
                 16L << 20,
-                HeapShare.usableBytes() / 8,
-                HeapShare.usableBytes() / 8,
+                HeapLimit.WATCH_REVISION.value(),
+                HeapLimit.WATCHERS.value(),
                 fragmentBytes,
                 progressInterval);
     }

@@ -26,7 +26,7 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 import org.jspecify.annotations.Nullable;
 
-/** A minimal Kubernetes API client for this Pod's namespace. Three calls do not warrant a client library. */
+/** A minimal Kubernetes API client for this Pod's namespace. A few calls do not warrant a client library. */
 public final class KubernetesNamespace implements SecretStore {
 
     private static final Path ACCOUNT = Path.of("/var/run/secrets/kubernetes.io/serviceaccount");

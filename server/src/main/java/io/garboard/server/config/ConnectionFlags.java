@@ -1,7 +1,7 @@
 package io.garboard.server.config;
 
 import com.sun.management.UnixOperatingSystemMXBean;
-import io.garboard.core.task.HeapShare;
+import io.garboard.core.task.HeapLimit;
 import io.garboard.proxy.ConnectionLimits;
 import io.garboard.server.flags.FlagValues;
 import java.lang.management.ManagementFactory;
@@ -53,7 +53,7 @@ final class ConnectionFlags {
 
     /** Returns how many connections fit in 3/5 of the usable heap, at 20 KiB each (mutual TLS and one watch). */
     private static int connectionsByHeap() {
-        return (int) Math.min(Integer.MAX_VALUE, HeapShare.usableBytes() / 5 * 3 / (20 << 10));
+        return (int) Math.min(Integer.MAX_VALUE, HeapLimit.CONNECTIONS.value() / (20 << 10));
     }
 
     /** Returns how many connections the open-file limit allows, within fixed bounds; the maximum if it is unknown. */

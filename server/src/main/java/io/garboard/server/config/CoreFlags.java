@@ -17,7 +17,7 @@ import io.garboard.core.quota.SpaceConfig;
 import io.garboard.core.service.KubernetesPrefixes;
 import io.garboard.core.storage.BufferLimits;
 import io.garboard.core.storage.Tables;
-import io.garboard.core.task.HeapShare;
+import io.garboard.core.task.HeapLimit;
 import io.garboard.core.wal.WalIdentity;
 import io.garboard.core.watch.WatchConfig;
 import io.garboard.proxy.RequestLimits;
@@ -88,7 +88,7 @@ public final class CoreFlags {
                 durationOr(flags, "watch-progress-notify-interval", WatchConfig.DEFAULT.progressInterval()));
         this.buffer = new BufferLimits(
                 numberOr(flags, "backend-batch-limit", BufferLimits.DEFAULT.rowsMax()),
-                HeapShare.of(BufferLimits.DEFAULT.sizeBytesMax()),
+                HeapLimit.BACKEND_BUFFER.value(),
                 BufferLimits.DEFAULT.frozenMax());
         this.applyConfig = new ApplyConfig(
                 durationOr(flags, "backend-batch-interval", ApplyConfig.DEFAULT.commitInterval()),
@@ -139,9 +139,7 @@ public final class CoreFlags {
                                         defaults.limits().queued().count(),
                                         Math.max(
                                                 4 * flags.number("max-request-bytes"),
-                                                HeapShare.of(defaults.limits()
-                                                        .queued()
-                                                        .bytes()))))
+                                                HeapLimit.PROPOSAL_QUEUE.value())))
                         .withPreVote(flags.bool("pre-vote"))
                         .withFirstElectionAdvanced(flags.bool("initial-election-tick-advance"))
                         .withRetention(

@@ -11,7 +11,7 @@ import io.garboard.core.service.KvService;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.Responses;
 import io.garboard.core.service.Responses.RefusedException;
-import io.garboard.core.task.HeapShare;
+import io.garboard.core.task.HeapLimit;
 import io.garboard.encryption.cipher.CiphertextHeader;
 import io.garboard.encryption.keyring.Keyring;
 import io.garboard.etcd.mvcc.KeyValue;
@@ -32,7 +32,7 @@ final class UpstreamRows {
     private static final byte[] CURSOR_START = new byte[Long.BYTES];
 
     private static final int PAGE_ROWS = 200;
-    private static final long PAGE_BYTES = HeapShare.of(64 << 20);
+    private static final long PAGE_BYTES = HeapLimit.SCAN_PAGE.value();
     private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
 
     private final KvService upstream;

@@ -9,7 +9,7 @@ import io.garboard.core.node.NodeLog;
 import io.garboard.core.node.StateMachine;
 import io.garboard.core.storage.AppliedPosition;
 import io.garboard.core.storage.DirectCommits;
-import io.garboard.core.task.HeapShare;
+import io.garboard.core.task.HeapLimit;
 import io.garboard.core.wal.WalEnvironment;
 import io.garboard.core.wal.WalIdentity;
 import io.garboard.core.wal.WalOptions;
@@ -34,9 +34,7 @@ public final class LogBootstrap {
     private LogBootstrap() {}
 
     public static WalOptions options(MemberConfig config) {
-        return WalOptions.DEFAULT
-                .withCacheBytes(HeapShare.of(WalOptions.DEFAULT.cacheBytes()))
-                .withFsync(config.fsyncWal());
+        return WalOptions.DEFAULT.withCacheBytes(HeapLimit.WAL_CACHE.value()).withFsync(config.fsyncWal());
     }
 
     /** Returns the payloads of a new cluster's first entries, which are identical on every initial member. */
