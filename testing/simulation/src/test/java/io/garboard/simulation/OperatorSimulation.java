@@ -43,7 +43,7 @@ final class OperatorSimulation extends ManagedWorld {
 
     private static final int STEPS_MAX = 6;
 
-    private static final Pattern LOSS = Pattern.compile("writes[^.;]* are lost|(discards|loses?) [^.;]*writ");
+    private static final Pattern LOSS = Pattern.compile("writes[^.;]* are (then )?lost|(discards|loses?) [^.;]*writ");
 
     /** Longer than a replacement's backoff and a warning's grace period. */
     private static final long HEALTHY_WITHIN = 600 * SECOND;

@@ -39,7 +39,7 @@ public enum Action {
     DELETE_LIST("Delete initial-cluster from every member's cluster file, or stop them"),
     LIST_OR_STOP("Add it there, or stop it"),
     LIST_OR_STOP_CALLER(
-            "If this lasts, a member that is not in --initial-cluster keeps connecting to this one: add it to the list, or stop it"),
+            "If this lasts, a member that is not in --initial-cluster keeps connecting to this one: add it to the list, or stop it; writes that only it has are then lost"),
     ALLOW_BOOTSTRAP("To bootstrap an empty cluster, remove --initial-cluster-state=existing"),
     ADD_MEMBER("Add it, with kubeadm join or etcdctl member add %s, or stop it"),
     REPLACE_MEMBER("Remove it (etcdctl member remove %s), add it again, and start it with an empty data directory"),
