@@ -1,10 +1,11 @@
 package io.garboard.proxy.call;
 
 import com.google.protobuf.MessageLite;
-import io.garboard.core.service.KvService;
 import io.garboard.etcd.rpc.RangeRequest;
+import io.garboard.etcd.rpc.RequestOp;
 import io.garboard.etcd.rpc.TxnRequest;
 import io.grpc.Status;
+import java.util.List;
 
 /**
  * Makes etcd's Go client fail over to another endpoint. That client retries a write only after one particular error,
@@ -32,18 +33,22 @@ final class EndpointFailover {
 
     /**
      * Returns whether the request may fail over: KV, Lease and Authenticate requests may, except serializable ranges
-     * and read-only transactions. Maintenance requests must still reach an unhealthy member.
+     * and transactions of only those. Maintenance requests must still reach an unhealthy member.
      */
     static boolean covers(String method, MessageLite request) {
         if (request instanceof RangeRequest range) {
             return !range.getSerializable();
         }
         if (request instanceof TxnRequest txn) {
-            return !KvService.isReadOnly(txn);
+            return !isSerializable(txn.getSuccessList()) || !isSerializable(txn.getFailureList());
         }
         return method.startsWith("etcdserverpb.KV/")
                 || method.startsWith("etcdserverpb.Lease/")
                 // Authenticate fails over too, since a client re-authenticates before it resumes a watch.
                 || WatchResumption.isAuthenticate(method);
+    }
+
+    private static boolean isSerializable(List<RequestOp> branch) {
+        return branch.stream().allMatch(op -> op.getRequestRange().getSerializable());
     }
 }
