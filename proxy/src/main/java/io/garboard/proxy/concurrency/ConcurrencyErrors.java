@@ -27,10 +27,13 @@ final class ConcurrencyErrors {
         return unknown(error.text());
     }
 
-    /** Returns whether a retry may succeed, for example after a leader change or an overload. */
+    /**
+     * Returns whether a retry may succeed, for example after a leader change or an overload. STOPPED counts too: in a
+     * proxy, it means that one upstream member stopped or that its connection broke.
+     */
     static boolean isRetryable(EtcdError error) {
         return switch (error.code()) {
-            case UNAVAILABLE, DEADLINE_EXCEEDED, RESOURCE_EXHAUSTED, UNKNOWN -> error != EtcdError.STOPPED;
+            case UNAVAILABLE, DEADLINE_EXCEEDED, RESOURCE_EXHAUSTED, UNKNOWN -> true;
             default -> false;
         };
     }

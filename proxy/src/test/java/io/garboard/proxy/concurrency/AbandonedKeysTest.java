@@ -56,6 +56,18 @@ final class AbandonedKeysTest {
         assertThat(member.keys).isEmpty();
     }
 
+    /** A proxy reports a broken connection to its upstream as STOPPED. */
+    @Test
+    void aDeletionSurvivesAnUpstreamThatStops() {
+        member.txnFailure = EtcdError.STOPPED;
+        abandon(1);
+        member.settle();
+        member.txnFailure = null;
+        List.copyOf(afterPause).forEach(Runnable::run);
+        member.settle();
+        assertThat(member.keys).isEmpty();
+    }
+
     @Test
     void permanentDeleteFailureDoesNotBlockOtherKeys() {
         member.txnFailure = EtcdError.CORRUPT;

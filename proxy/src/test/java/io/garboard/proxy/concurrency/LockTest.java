@@ -182,6 +182,20 @@ final class LockTest {
         assertThat(call.succeeded()).isTrue();
     }
 
+    /** A proxy reports a broken connection to its upstream as STOPPED. */
+    @Test
+    void waiterSurvivesAnUpstreamThatStops() {
+        lock(1);
+        TestCall<LockResponse> call = lock(2);
+        member.readFailure = EtcdError.STOPPED;
+        unlock(1);
+        scene.settleAfter(1_000);
+        assertThat(call.isOpen()).isTrue();
+        member.readFailure = null;
+        scene.settleAfter(1_000);
+        assertThat(call.succeeded()).isTrue();
+    }
+
     @Test
     void aWriteIsNotTriedAgain() {
         member.txnFailure = EtcdError.TIMEOUT_LEADER_LOST;
