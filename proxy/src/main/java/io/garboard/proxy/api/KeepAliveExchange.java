@@ -41,7 +41,11 @@ final class KeepAliveExchange extends StreamExchange<LeaseKeepAliveRequest, Leas
     @Override
     protected void received(LeaseKeepAliveRequest request) {
         renewing = true;
-        ask(lease::keepAlive, request, this::respond, error -> end(GrpcErrors.status(error)));
+        ask(
+                lease::keepAlive,
+                request,
+                this::respond,
+                (error, text) -> end(GrpcErrors.status(error).withDescription(text)));
     }
 
     private void respond(LeaseKeepAliveResponse response) {

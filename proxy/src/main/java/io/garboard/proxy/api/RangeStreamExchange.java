@@ -117,10 +117,15 @@ final class RangeStreamExchange extends StreamExchange<RangeRequest, RangeStream
 
     @Override
     public void fail(EtcdError error) {
+        fail(error, error.text());
+    }
+
+    @Override
+    public void fail(EtcdError error, String text) {
         onEventLoop(() -> {
             releaseSlot();
             clearBuffer();
-            end(GrpcErrors.status(error));
+            end(GrpcErrors.status(error).withDescription(text));
         });
     }
 

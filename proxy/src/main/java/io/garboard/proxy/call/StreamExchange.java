@@ -6,6 +6,7 @@ import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.ResponseCallback;
 import io.grpc.Status;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
@@ -144,9 +145,11 @@ public abstract class StreamExchange<I extends MessageLite, O extends MessageLit
     /**
      * Submits a request to the member through the connection's queue, one at a time. Does nothing if the stream has
      * ended. Once the member has the request, a callback runs on the event loop, even if the stream ends meanwhile.
+     *
+     * @param failure gets the error, and the text to report it with
      */
     protected final <Q extends MessageLite, R> void ask(
-            Operation<Q, R> operation, Q request, Consumer<R> response, Consumer<EtcdError> failure) {
+            Operation<Q, R> operation, Q request, Consumer<R> response, BiConsumer<EtcdError, String> failure) {
         if (isOpen()) {
             submit(
                     () -> operation.execute(context(), request, new Outcome<>(response, failure)),
@@ -157,9 +160,9 @@ public abstract class StreamExchange<I extends MessageLite, O extends MessageLit
     private final class Outcome<T> implements ResponseCallback<T> {
 
         private final Consumer<T> response;
-        private final Consumer<EtcdError> failure;
+        private final BiConsumer<EtcdError, String> failure;
 
-        Outcome(Consumer<T> response, Consumer<EtcdError> failure) {
+        Outcome(Consumer<T> response, BiConsumer<EtcdError, String> failure) {
             this.response = response;
             this.failure = failure;
         }
@@ -174,9 +177,14 @@ public abstract class StreamExchange<I extends MessageLite, O extends MessageLit
 
         @Override
         public void fail(EtcdError error) {
+            fail(error, error.text());
+        }
+
+        @Override
+        public void fail(EtcdError error, String text) {
             onEventLoop(() -> {
                 releaseSlot();
-                failure.accept(error);
+                failure.accept(error, text);
             });
         }
 

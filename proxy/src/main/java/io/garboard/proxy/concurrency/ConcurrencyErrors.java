@@ -19,12 +19,8 @@ final class ConcurrencyErrors {
 
     private ConcurrencyErrors() {}
 
-    private static Status unknown(String text) {
+    static Status unknown(String text) {
         return Status.UNKNOWN.withDescription(text);
-    }
-
-    static Status status(EtcdError error) {
-        return unknown(error.text());
     }
 
     /**

@@ -57,11 +57,11 @@ final class ObserveExchange extends PolledExchange<LeaderRequest, LeaderResponse
         later(ConcurrencyErrors.RETRY_MILLIS, this::readLeader);
     }
 
-    private void failed(EtcdError error) {
+    private void failed(EtcdError error, String text) {
         if (ConcurrencyErrors.isRetryable(error)) {
             readLeaderLater();
         } else {
-            end(ConcurrencyErrors.status(error));
+            end(ConcurrencyErrors.unknown(text));
         }
     }
 

@@ -123,7 +123,12 @@ final class OwnerRequests {
 
         @Override
         public void fail(EtcdError error) {
-            reply.fail(ConcurrencyErrors.status(error));
+            fail(error, error.text());
+        }
+
+        @Override
+        public void fail(EtcdError error, String text) {
+            reply.fail(ConcurrencyErrors.unknown(text));
         }
 
         @Override

@@ -2,7 +2,6 @@ package io.garboard.proxy.concurrency;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
-import io.garboard.core.error.EtcdError;
 import io.garboard.core.service.WatchStream;
 import io.garboard.etcd.mvcc.KeyValue;
 import io.garboard.etcd.rpc.LeaseGrantRequest;
@@ -70,12 +69,16 @@ abstract class OwnershipExchange<I extends MessageLite, O extends MessageLite> e
         }
         LeaseGrantRequest grant =
                 LeaseGrantRequest.newBuilder().setTTL(LEASE_TTL_SECONDS).build();
-        ask(services.lease()::grant, grant, granted -> join(contenders, granted.getID(), value), this::fail);
+        ask(
+                services.lease()::grant,
+                grant,
+                granted -> join(contenders, granted.getID(), value),
+                (error, text) -> fail(text));
     }
 
     private void join(Contenders contenders, long lease, @Nullable ByteString value) {
         TxnRequest request = contenders.join(lease, value);
-        ask(services.kv()::txn, request, response -> joined(contenders, lease, response), this::fail);
+        ask(services.kv()::txn, request, response -> joined(contenders, lease, response), (error, text) -> fail(text));
     }
 
     private void joined(Contenders contenders, long lease, TxnResponse response) {
@@ -93,11 +96,11 @@ abstract class OwnershipExchange<I extends MessageLite, O extends MessageLite> e
     /** Reads the caller's key and its predecessor in the queue. */
     private void findPredecessor(Claim claim) {
         RangeRequest request = claim.contenders().lastTwo(claim.createRevision());
-        ask(services.kv()::range, request, (RangeResponse response) -> onPredecessorRead(claim, response), error -> {
+        ask(services.kv()::range, request, (RangeResponse read) -> onPredecessorRead(claim, read), (error, text) -> {
             if (ConcurrencyErrors.isRetryable(error)) {
                 findPredecessorLater(claim);
             } else {
-                fail(error);
+                fail(text);
             }
         });
     }
@@ -164,8 +167,8 @@ abstract class OwnershipExchange<I extends MessageLite, O extends MessageLite> e
         end(Status.OK);
     }
 
-    private void fail(EtcdError error) {
-        end(ConcurrencyErrors.status(error));
+    private void fail(String text) {
+        end(ConcurrencyErrors.unknown(text));
     }
 
     @Override

@@ -15,6 +15,7 @@ import io.garboard.etcd.election.ResignRequest;
 import io.garboard.etcd.election.ResignResponse;
 import io.grpc.Status;
 import java.util.List;
+import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
 final class ElectionTest {
@@ -184,5 +185,18 @@ final class ElectionTest {
         observer.takeAgain();
         scene.settleAfter(1_000);
         assertThat(valuesOf(observer)).containsExactly("a", "b");
+    }
+
+    @Test
+    void leaderAndObserveKeepTheTextOfAFailure() {
+        member.readFailure = EtcdError.VALUE_UNREADABLE;
+        member.failureText = "the reason";
+        TestCall<LeaderResponse> leader = scene.call(
+                ElectionGrpc.getLeaderMethod(),
+                LeaderRequest.newBuilder().setName(Scene.NAME).build());
+        TestCall<LeaderResponse> observer = scene.observe();
+        scene.settle();
+        assertThat(Objects.requireNonNull(leader.status).getDescription()).isEqualTo("the reason");
+        assertThat(Objects.requireNonNull(observer.status).getDescription()).isEqualTo("the reason");
     }
 }

@@ -197,6 +197,13 @@ final class LockTest {
     }
 
     @Test
+    void lockKeepsTheTextOfAFailure() {
+        member.txnFailure = EtcdError.KEYS_UNAVAILABLE;
+        member.failureText = "the reason";
+        assertEnded(lock(1), Code.UNKNOWN, "the reason");
+    }
+
+    @Test
     void aWriteIsNotTriedAgain() {
         member.txnFailure = EtcdError.TIMEOUT_LEADER_LOST;
         TestCall<LockResponse> call = lock(1);

@@ -69,6 +69,10 @@ final class SteppedMember implements KvService, WatchService, LeaseService {
     @Nullable
     EtcdError txnFailure;
 
+    /** If set, the text that replaces a failure's standard one. */
+    @Nullable
+    String failureText;
+
     int reads;
     int txns;
     long revision = 1;
@@ -94,8 +98,10 @@ final class SteppedMember implements KvService, WatchService, LeaseService {
                 EtcdError error = result.error();
                 if (error == null) {
                     callback.succeed(result.value());
-                } else {
+                } else if (failureText == null) {
                     callback.fail(error);
+                } else {
+                    callback.fail(error, failureText);
                 }
             });
         });

@@ -14,7 +14,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** A client's call without a network. */
-final class TestCall<O extends MessageLite> implements Exchange.Transport<O> {
+public final class TestCall<O extends MessageLite> implements Exchange.Transport<O> {
 
     private final EventLoop eventLoop;
     private final ClientConnection connection;
@@ -24,8 +24,7 @@ final class TestCall<O extends MessageLite> implements Exchange.Transport<O> {
     final List<O> responses = new ArrayList<>();
 
     /** How it has ended; null while it is open. */
-    @Nullable
-    Status status;
+    public @Nullable Status status;
 
     /** Whether the client takes responses. */
     boolean ready = true;
@@ -43,7 +42,7 @@ final class TestCall<O extends MessageLite> implements Exchange.Transport<O> {
         }
     }
 
-    static <I extends Message, O extends MessageLite> TestCall<O> open(
+    public static <I extends Message, O extends MessageLite> TestCall<O> open(
             Method<I, O> method, I request, EventLoop eventLoop, ClientConnection connection, long timeoutNanos) {
         return new TestCall<>(method, request, eventLoop, connection, timeoutNanos);
     }
