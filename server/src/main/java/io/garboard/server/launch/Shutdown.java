@@ -4,8 +4,11 @@ import io.garboard.core.task.ProcessThreads;
 import io.garboard.core.task.Supervisor;
 import io.garboard.server.launch.ServerAssembly.RunningServer;
 import io.garboard.server.logging.LoggingSetup;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -79,21 +82,20 @@ final class Shutdown {
         if (exitCode == ExitCode.OK) {
             log.info("signal received, draining");
         }
-        CountDownLatch done = new CountDownLatch(1);
         boolean drained = false;
         try {
             if (running != null) {
                 running.prepareToStop();
             }
             Supervisor.uninstall();
-            ProcessThreads.shared().execute(() -> {
-                try {
-                    drain();
-                } finally {
-                    done.countDown();
-                }
-            });
-            drained = done.await(DRAIN_SECONDS_MAX, TimeUnit.SECONDS);
+            CompletableFuture.runAsync(this::drain, ProcessThreads.shared()).get(DRAIN_SECONDS_MAX, TimeUnit.SECONDS);
+            drained = true;
+        } catch (ExecutionException e) {
+            log.error("the shutdown failed", e.getCause());
+            LoggingSetup.stop();
+        } catch (TimeoutException e) {
+            log.error("the shutdown did not complete within {} s", DRAIN_SECONDS_MAX);
+            LoggingSetup.stop();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
