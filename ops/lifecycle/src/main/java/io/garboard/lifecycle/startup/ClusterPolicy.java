@@ -263,7 +263,8 @@ record ClusterPolicy(
         }
         if (!goal.listsAll()) {
             return Wait.hold(new Waiting(
-                            Reason.RESTORE, "restore " + setting.id() + " waits: this member does not know the others")
+                            Reason.RESTORE,
+                            "restore " + setting.id() + " waits: this member has no list of its cluster's members")
                     .then(Action.SETTING_NEEDS_MEMBERS));
         }
         if (!outside.prepared()) {
