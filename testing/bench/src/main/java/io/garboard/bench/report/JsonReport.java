@@ -1,8 +1,15 @@
 package io.garboard.bench.report;
 
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.util.DefaultIndenter;
+import com.fasterxml.jackson.core.util.DefaultPrettyPrinter;
+import com.fasterxml.jackson.core.util.Separators;
 import io.garboard.bench.workload.Figures;
-import java.util.LinkedHashMap;
+import java.io.IOException;
+import java.io.StringWriter;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 
 /**
@@ -15,50 +22,73 @@ public final class JsonReport {
 
     private JsonReport() {}
 
-    public static String render(Map<String, String> environment, List<Comparison> comparisons) {
-        Map<String, Object> report = new LinkedHashMap<>();
-        report.put("environment", environment);
-        report.put("results", comparisons.stream().map(JsonReport::result).toList());
-        return JsonText.of(report);
+    public static String render(Map<String, String> environment, List<Comparison> comparisons) throws IOException {
+        StringWriter text = new StringWriter();
+        try (JsonGenerator json = new JsonFactory().createGenerator(text)) {
+            json.setPrettyPrinter(new DefaultPrettyPrinter(
+                            Separators.createDefaultInstance().withObjectFieldValueSpacing(Separators.Spacing.AFTER))
+                    .withArrayIndenter(DefaultIndenter.SYSTEM_LINEFEED_INSTANCE));
+            json.writeStartObject();
+            json.writeObjectFieldStart("environment");
+            for (Map.Entry<String, String> entry : environment.entrySet()) {
+                json.writeStringField(entry.getKey(), entry.getValue());
+            }
+            json.writeEndObject();
+            json.writeArrayFieldStart("results");
+            for (Comparison comparison : comparisons) {
+                result(json, comparison);
+            }
+            json.writeEndArray();
+            json.writeEndObject();
+        }
+        return text + "\n";
     }
 
-    private static Map<String, Object> result(Comparison comparison) {
-        Map<String, Object> result = new LinkedHashMap<>();
-        result.put("workload", comparison.name());
-        result.put("inFlight", comparison.inFlight());
-        result.put("valueSize", comparison.valueSizeBytes());
-        result.put("members", comparison.members());
-        result.put("ours", side(comparison, 0));
+    private static void result(JsonGenerator json, Comparison comparison) throws IOException {
+        json.writeStartObject();
+        json.writeStringField("workload", comparison.name());
+        json.writeNumberField("inFlight", comparison.inFlight());
+        json.writeNumberField("valueSize", comparison.valueSizeBytes());
+        json.writeNumberField("members", comparison.members());
+        side(json, "ours", comparison, 0);
         if (comparison.hasOther()) {
-            result.put("theirs", side(comparison, 1));
+            side(json, "theirs", comparison, 1);
             for (Figure figure : Figure.values()) {
-                result.put(figure.jsonRatioName(), comparison.ratio(figure));
+                number(json, figure.jsonRatioName(), comparison.ratio(figure));
             }
         }
-        return result;
+        json.writeEndObject();
     }
 
-    private static Map<String, Object> side(Comparison comparison, int server) {
-        Map<String, Object> side = new LinkedHashMap<>();
-        side.put("server", comparison.servers().get(server));
+    private static void side(JsonGenerator json, String name, Comparison comparison, int server) throws IOException {
+        json.writeObjectFieldStart(name);
+        json.writeStringField("server", comparison.servers().get(server));
         for (Figure figure : Figure.values()) {
-            side.put(figure.jsonName(), comparison.median(server, figure));
+            number(json, figure.jsonName(), comparison.median(server, figure));
         }
-        side.put(
+        number(
+                json,
                 "throughputSpread",
                 comparison.samples(server, Figure.THROUGHPUT).spread());
-        side.put(
-                "runs",
-                comparison.runs().get(server).stream().map(JsonReport::run).toList());
-        return side;
+        json.writeArrayFieldStart("runs");
+        for (Figures figures : comparison.runs().get(server)) {
+            json.writeStartObject();
+            json.writeNumberField("operations", figures.load().operations());
+            for (Figure figure : Figure.values()) {
+                number(json, figure.jsonName(), figure.of(figures));
+            }
+            json.writeEndObject();
+        }
+        json.writeEndArray();
+        json.writeEndObject();
     }
 
-    private static Map<String, Object> run(Figures figures) {
-        Map<String, Object> run = new LinkedHashMap<>();
-        run.put("operations", figures.load().operations());
-        for (Figure figure : Figure.values()) {
-            run.put(figure.jsonName(), figure.of(figures));
+    private static void number(JsonGenerator json, String name, double value) throws IOException {
+        json.writeFieldName(name);
+        if (Double.isFinite(value)) {
+            json.writeNumber(String.format(Locale.ROOT, "%.6f", value));
+        } else {
+            json.writeNull();
         }
-        return run;
     }
 }
