@@ -7,6 +7,7 @@ import io.garboard.bench.report.JsonReport;
 import io.garboard.bench.report.MarkdownReport;
 import io.garboard.bench.report.SvgReport;
 import io.garboard.bench.report.TextReport;
+import io.garboard.bench.workload.Workload;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,18 +35,35 @@ public final class BenchMain {
             System.out.print(HelpText.text());
             return;
         }
-        try {
-            run(options);
-        } catch (IOException | WrongResponseException e) {
-            System.err.println("garboard bench: " + e.getMessage());
+        if (!succeeds(options)) {
             System.exit(1);
         }
     }
 
-    private static void run(BenchOptions options) throws IOException, InterruptedException {
-        Benchmark benchmark = new Benchmark(options, System.err);
+    private static boolean succeeds(BenchOptions options) throws InterruptedException {
+        Shutdown shutdown = new Shutdown();
+        try {
+            run(options, shutdown);
+            return true;
+        } catch (IOException | WrongResponseException e) {
+            System.err.println("garboard bench: " + e.getMessage());
+            // A failed cleanup says what is left in the store.
+            for (Throwable cleanup : e.getSuppressed()) {
+                System.err.println("garboard bench: " + cleanup.getMessage());
+            }
+            return false;
+        } finally {
+            shutdown.finish();
+        }
+    }
+
+    private static void run(BenchOptions options, Shutdown shutdown) throws IOException, InterruptedException {
+        Benchmark benchmark = new Benchmark(options, System.err, shutdown);
         Map<String, String> environment = Environment.describe(options, benchmark.rehearse());
-        List<Comparison> comparisons = benchmark.run();
+        List<Workload> workloads = benchmark.choose(Terminal::confirms);
+        // Only now, so that Ctrl-C ends a build or a question at once.
+        shutdown.install();
+        List<Comparison> comparisons = benchmark.run(workloads);
         environment.forEach((name, value) -> System.out.println(name + ": " + value));
         System.out.println();
         System.out.print(TextReport.render(comparisons));

@@ -2,10 +2,12 @@ package io.garboard.bench.cli;
 
 import io.garboard.bench.report.Comparison;
 import io.garboard.bench.report.TextReport;
+import io.garboard.bench.server.Authentication;
 import io.garboard.bench.server.Cluster;
 import io.garboard.bench.server.ExternalServers;
 import io.garboard.bench.server.ServerKind;
 import io.garboard.bench.server.Servers;
+import io.garboard.bench.wire.Guard;
 import io.garboard.bench.workload.Figures;
 import io.garboard.bench.workload.Session;
 import io.garboard.bench.workload.Workload;
@@ -14,36 +16,87 @@ import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
 
 final class Benchmark {
 
     private final BenchOptions options;
     private final PrintStream progress;
+    private final Guard shutdown;
 
-    Benchmark(BenchOptions options, PrintStream progress) {
+    /** The servers on which the user has confirmed the workloads that affect the whole store. */
+    private final Set<ServerKind> confirmed = new HashSet<>();
+
+    Benchmark(BenchOptions options, PrintStream progress, Guard shutdown) {
         this.options = options;
         this.progress = progress;
+        this.shutdown = shutdown;
     }
 
-    List<Comparison> run() throws IOException, InterruptedException {
-        List<Comparison> comparisons = new ArrayList<>();
-        for (Workload workload : Workloads.all()) {
-            if (options.workloads().isEmpty()
-                    ? !workload.isDeprecated()
-                    : options.workloads().contains(workload.name())) {
-                if (workload.isDeprecated()) {
-                    progress.println("warning: " + workload.name() + " is " + workload.summary());
+    /**
+     * Returns the workloads to run. One that is unfit for a running store is skipped, unless it was named: then the user
+     * must confirm it, or nothing runs.
+     */
+    List<Workload> choose(Predicate<String> confirms) throws IOException {
+        boolean named = !options.workloads().isEmpty();
+        List<Workload> chosen = new ArrayList<>(Workloads.all());
+        chosen.removeIf(workload -> named ? !options.workloads().contains(workload.name()) : workload.isDeprecated());
+        for (ServerKind kind : options.servers()) {
+            if (!kind.isExternal()) {
+                continue;
+            }
+            boolean shared = ExternalServers.at(kind.urls()).hasOthersData();
+            for (Workload workload : List.copyOf(chosen)) {
+                String objection = objection(workload, kind, shared);
+                if (objection.isEmpty()) {
+                    continue;
                 }
-                for (int valueSizeBytes : options.valueSizesBytes()) {
-                    for (int inFlight :
-                            options.inFlight().isEmpty() ? workload.defaultInFlight() : options.inFlight()) {
-                        List<Comparison> parts = compare(workload, inFlight, valueSizeBytes);
-                        progress.print(TextReport.render(parts));
-                        comparisons.addAll(parts);
-                    }
+                if (!named) {
+                    progress.println("skipping " + workload.name() + ": " + objection);
+                    chosen.remove(workload);
+                } else if (workload.restarts()) {
+                    throw new IOException(objection);
+                } else if (confirms.test(objection + ".")) {
+                    confirmed.add(kind);
+                } else {
+                    throw new IOException(objection + ". Use an empty store, or confirm this on a terminal");
+                }
+            }
+        }
+        return chosen;
+    }
+
+    /** Returns why a workload is unfit for a running store, or an empty string. */
+    private static String objection(Workload workload, ServerKind kind, boolean shared) {
+        String store = String.join(",", kind.urls());
+        if (workload.restarts()) {
+            return "the benchmark did not start " + store + ", and " + workload.name() + " restarts it";
+        }
+        return shared && !workload.effectOnStore().isEmpty()
+                ? store + " has others' keys or users, and " + workload.name() + " " + workload.effectOnStore()
+                : "";
+    }
+
+    List<Comparison> run(List<Workload> workloads) throws IOException, InterruptedException {
+        List<Comparison> comparisons = new ArrayList<>();
+        for (Workload workload : workloads) {
+            if (workload.isDeprecated()) {
+                progress.println("warning: " + workload.name() + " is " + workload.summary());
+            }
+            if (workload.addsUser() && options.servers().stream().anyMatch(ServerKind::isExternal)) {
+                progress.println(
+                        "if the benchmark is killed during " + workload.name() + ", run " + Authentication.undo());
+            }
+            for (int valueSizeBytes : options.valueSizesBytes()) {
+                for (int inFlight : options.inFlight().isEmpty() ? workload.defaultInFlight() : options.inFlight()) {
+                    List<Comparison> parts = compare(workload, inFlight, valueSizeBytes);
+                    progress.print(TextReport.render(parts));
+                    comparisons.addAll(parts);
                 }
             }
         }
@@ -109,7 +162,17 @@ final class Benchmark {
 
     private List<Figures> measure(Workload workload, ServerKind kind, int inFlight, int valueSizeBytes)
             throws IOException, InterruptedException {
+        shutdown.check();
         try (Servers servers = start(kind, options.members())) {
+            if (servers instanceof ExternalServers external) {
+                // Others may have begun to use the store since the workloads were chosen.
+                boolean shared = external.hasOthersData();
+                String objection = objection(workload, kind, shared && !confirmed.contains(kind));
+                if (!objection.isEmpty()) {
+                    throw new IOException(objection);
+                }
+                external.begin(shared);
+            }
             return workload.run(new Session(
                     servers,
                     inFlight,
@@ -117,7 +180,11 @@ final class Benchmark {
                     options.warmUpMillis() * 1_000_000L,
                     options.durationMillis() * 1_000_000L,
                     options.scale(),
-                    options.seed()));
+                    options.seed(),
+                    () -> {
+                        shutdown.check();
+                        servers.guard().check();
+                    }));
         }
     }
 }

@@ -14,6 +14,10 @@ final class HelpText {
             runs, the spread of the throughput ((largest - smallest) / median) and the ratios of ours to theirs. With
             --compare the two take turns: A B A B.
 
+            On a store that is already running, it writes only under /garboard-bench/, and cleans up after each run. If
+            that store has others' keys or users, it stops at half of the quota, and skips the workloads that affect the
+            whole store. Named in --workload, those ask for confirmation on the terminal.
+
             What is measured:
               --server NAME=COMMAND    the server under test (default: this Garboard). The command gets etcd's flags
               --compare NAME=COMMAND   a second server to compare with, as in etcd=/usr/bin/etcd

@@ -2,6 +2,7 @@ package io.garboard.bench.load;
 
 import io.garboard.bench.wire.CallListener;
 import io.garboard.bench.wire.GrpcClient;
+import io.garboard.bench.wire.Guard;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.List;
@@ -40,9 +41,11 @@ public final class ClosedLoop implements CallListener, AutoCloseable {
             @Nullable String token,
             int connections,
             int slots,
-            Requests requests)
+            Requests requests,
+            Guard guard)
             throws IOException {
-        this.client = new GrpcClient(servers, tls, token, Math.max(1, Math.min(connections, slots)), this);
+        this.client =
+                new GrpcClient(servers, tls, token, Math.max(1, Math.min(connections, slots)), this).guardedBy(guard);
         this.slots = slots;
         this.requests = requests;
         this.sentNanos = new long[slots];

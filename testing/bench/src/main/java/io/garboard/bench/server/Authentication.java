@@ -8,6 +8,7 @@ import io.garboard.etcd.rpc.AuthenticateRequest;
 import io.garboard.etcd.rpc.AuthenticateResponse;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.util.UUID;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
@@ -16,6 +17,14 @@ public record Authentication(
         InetSocketAddress member, @Nullable SSLContext tls) implements AutoCloseable {
 
     private static final String ROOT = "root";
+
+    /** Random, because a killed benchmark cannot delete the user. */
+    private static final String PASSWORD = UUID.randomUUID().toString();
+
+    /** Returns the commands that undo what a killed benchmark has left. */
+    public static String undo() {
+        return "etcdctl --user " + ROOT + ":" + PASSWORD + " auth disable; etcdctl user delete " + ROOT;
+    }
 
     /** Adds the root user to a running cluster or, if the cluster was started with it, disables authentication. */
     public static Authentication of(Servers servers) throws IOException {
@@ -29,15 +38,23 @@ public record Authentication(
     }
 
     static Authentication addUser(InetSocketAddress member, @Nullable SSLContext tls) throws IOException {
-        AuthUserAddRequest user =
-                AuthUserAddRequest.newBuilder().setName(ROOT).setPassword(ROOT).build();
+        AuthUserAddRequest user = AuthUserAddRequest.newBuilder()
+                .setName(ROOT)
+                .setPassword(PASSWORD)
+                .build();
         Probe.ask(member, tls, null, RpcMethod.USER_ADD, user.toByteArray());
         AuthUserGrantRoleRequest role = AuthUserGrantRoleRequest.newBuilder()
                 .setUser(ROOT)
                 .setRole(ROOT)
                 .build();
-        Probe.ask(member, tls, null, RpcMethod.USER_GRANT_ROLE, role.toByteArray());
-        return new Authentication(member, tls);
+        Authentication authentication = new Authentication(member, tls);
+        try {
+            Probe.ask(member, tls, null, RpcMethod.USER_GRANT_ROLE, role.toByteArray());
+        } catch (IOException e) {
+            authentication.close();
+            throw e;
+        }
+        return authentication;
     }
 
     /** Enables authentication, and returns a token for the root user. */
@@ -47,8 +64,10 @@ public record Authentication(
     }
 
     String logIn() throws IOException {
-        AuthenticateRequest request =
-                AuthenticateRequest.newBuilder().setName(ROOT).setPassword(ROOT).build();
+        AuthenticateRequest request = AuthenticateRequest.newBuilder()
+                .setName(ROOT)
+                .setPassword(PASSWORD)
+                .build();
         return AuthenticateResponse.parseFrom(
                         Probe.ask(member, tls, null, RpcMethod.AUTHENTICATE, request.toByteArray()))
                 .getToken();
@@ -58,9 +77,22 @@ public record Authentication(
         Probe.ask(member, tls, token, RpcMethod.AUTH_DISABLE, new byte[0]);
     }
 
-    /** Deletes the root user, whose password is no secret. Authentication must be disabled. */
+    /** Deletes the root user. If a failure has left authentication enabled, disables it first. */
     @Override
     public void close() throws IOException {
+        try {
+            deleteUser();
+        } catch (IOException refused) {
+            try {
+                disable(logIn());
+                deleteUser();
+            } catch (IOException e) {
+                throw new IOException("cannot delete the user root: " + refused.getMessage() + ". Run " + undo(), e);
+            }
+        }
+    }
+
+    private void deleteUser() throws IOException {
         AuthUserDeleteRequest user =
                 AuthUserDeleteRequest.newBuilder().setName(ROOT).build();
         Probe.ask(member, tls, null, RpcMethod.USER_DELETE, user.toByteArray());

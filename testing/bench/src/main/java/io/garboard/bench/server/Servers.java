@@ -1,6 +1,7 @@
 package io.garboard.bench.server;
 
 import io.garboard.bench.load.ProcessUsage;
+import io.garboard.bench.wire.Guard;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.List;
@@ -9,6 +10,9 @@ import org.jspecify.annotations.Nullable;
 
 /** The running members that a workload drives. */
 public interface Servers extends AutoCloseable {
+
+    /** Leases that expire within seconds have ids from {@link #leaseBase} plus this on. */
+    long SHORT_LEASES = 1L << 31;
 
     /** Returns the members' client addresses. */
     List<InetSocketAddress> addresses();
@@ -22,6 +26,21 @@ public interface Servers extends AutoCloseable {
         return null;
     }
 
+    /** Returns whether the members were already running, so that others may rely on them. */
+    default boolean isExternal() {
+        return false;
+    }
+
+    /** Returns the number above which a run has 2^32 lease ids to itself. */
+    default long leaseBase() {
+        return 0;
+    }
+
+    /** Returns what ends a run before it harms the store. */
+    default Guard guard() {
+        return Guard.NONE;
+    }
+
     /** Returns the members' total resource usage so far, or {@link ProcessUsage#UNKNOWN} for external servers. */
     ProcessUsage usage() throws IOException;
 
@@ -32,5 +51,5 @@ public interface Servers extends AutoCloseable {
     void restart() throws IOException, InterruptedException;
 
     @Override
-    void close();
+    void close() throws IOException;
 }

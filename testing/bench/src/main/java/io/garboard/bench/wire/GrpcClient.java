@@ -23,6 +23,7 @@ public final class GrpcClient implements AutoCloseable {
     private final Selector selector;
     private final List<Http2Connection> connections = new ArrayList<>();
     private final Map<RpcMethod, byte[]> headerBlocks = new EnumMap<>(RpcMethod.class);
+    private Guard guard = Guard.NONE;
 
     /** Opens the connections. {@code tls} is null for plaintext, and {@code token} is null without authentication. */
     public GrpcClient(
@@ -67,6 +68,12 @@ public final class GrpcClient implements AutoCloseable {
         }
     }
 
+    /** Makes every {@link #poll} ask {@code guard} first, and returns this client. */
+    public GrpcClient guardedBy(Guard guard) {
+        this.guard = guard;
+        return this;
+    }
+
     private byte[] block(RpcMethod method) {
         return Objects.requireNonNull(headerBlocks.get(method));
     }
@@ -97,6 +104,7 @@ public final class GrpcClient implements AutoCloseable {
 
     /** Flushes requests, waits up to {@code timeoutMillis} (0: no wait), and passes responses to the listener. */
     public void poll(long timeoutMillis) throws IOException {
+        guard.check();
         for (Http2Connection connection : connections) {
             connection.flushOrFail();
         }

@@ -29,6 +29,7 @@ final class ApiServerRequests implements Requests {
         WRITE
     }
 
+    private final Keys keys;
     private final SplittableRandom random;
     private final int objects;
     private final ByteString[] values;
@@ -39,6 +40,7 @@ final class ApiServerRequests implements Requests {
 
     ApiServerRequests(Session session, int objects) {
         this.random = new SplittableRandom(session.seed());
+        this.keys = session.keys();
         this.objects = objects;
         this.values = new ByteString[SIZES.length];
         for (int i = 0; i < values.length; i++) {
@@ -62,7 +64,7 @@ final class ApiServerRequests implements Requests {
             return Request.of(
                     RpcMethod.RANGE,
                     RangeRequest.newBuilder()
-                            .setKey(Keys.pod(random.nextInt(objects)))
+                            .setKey(keys.pod(random.nextInt(objects)))
                             .build());
         }
         if (roll < READ_PERCENT + PAGE_PERCENT) {
@@ -73,8 +75,8 @@ final class ApiServerRequests implements Requests {
         return Request.of(RpcMethod.TXN, write(slot));
     }
 
-    private static RangeRequest page(int namespace) {
-        ByteString prefix = Keys.namespace(namespace);
+    private RangeRequest page(int namespace) {
+        ByteString prefix = keys.namespace(namespace);
         return RangeRequest.newBuilder()
                 .setKey(prefix)
                 .setRangeEnd(Prefixes.end(prefix))
@@ -84,7 +86,7 @@ final class ApiServerRequests implements Requests {
 
     private MessageLite write(int slot) {
         // Write to a key that is not one of the preloaded objects, which the reads expect to exist.
-        ByteString key = Keys.pod(objects + slot);
+        ByteString key = keys.pod(objects + slot);
         int step = writes[slot]++ % (UPDATES + 2);
         if (step == UPDATES + 1) {
             return ApiServerTxns.delete(key, revisions[slot]);

@@ -27,6 +27,11 @@ final class CompactWorkload implements Workload {
     }
 
     @Override
+    public String effectOnStore() {
+        return "discards all its history";
+    }
+
+    @Override
     public List<Figures> run(Session session) throws IOException {
         Disturbance.prepare(session, session.scaled(REVISIONS), Workloads.KEYS, VALUE_BYTES);
         return Disturbance.measure(session, RpcMethod.COMPACT, () -> everything(session));

@@ -29,6 +29,11 @@ final class DefragmentWorkload implements Workload {
     }
 
     @Override
+    public String effectOnStore() {
+        return "discards all its history, and defragments a member";
+    }
+
+    @Override
     public List<Figures> run(Session session) throws IOException {
         Disturbance.prepare(session, session.scaled(OBJECTS), session.scaled(OBJECTS), session.valueSizeBytes());
         return Disturbance.measure(session, RpcMethod.DEFRAGMENT, () -> createFreeSpace(session));

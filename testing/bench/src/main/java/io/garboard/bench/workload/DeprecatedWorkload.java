@@ -25,6 +25,11 @@ record DeprecatedWorkload(String name, Workload successor) implements Workload {
     }
 
     @Override
+    public String effectOnStore() {
+        return successor.effectOnStore();
+    }
+
+    @Override
     public List<Figures> run(Session session) throws IOException, InterruptedException {
         return successor.run(session);
     }

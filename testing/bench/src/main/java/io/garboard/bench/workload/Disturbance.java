@@ -17,7 +17,8 @@ final class Disturbance {
     /** Fills the store with {@code revisions} puts of {@code valueSizeBytes} over {@code keys} keys. */
     static void prepare(Session session, int revisions, int keys, int valueSizeBytes) throws IOException {
         int[] next = {0};
-        Puts puts = new Puts(Keys.value(session.seed(), valueSizeBytes), () -> next[0]++ % keys);
+        Puts puts =
+                new Puts(session.keys()::podBytes, Keys.value(session.seed(), valueSizeBytes), () -> next[0]++ % keys);
         try (ClosedLoop loop = session.loop(Math.max(session.inFlight(), 256), puts)) {
             loop.warmUp(revisions);
         }
@@ -32,8 +33,10 @@ final class Disturbance {
     /** Measures puts before and during one call of {@code method}, and returns the two results in that order. */
     static List<Figures> measure(Session session, RpcMethod method, Preparation preparation) throws IOException {
         SplittableRandom random = new SplittableRandom(session.seed());
-        Puts puts =
-                new Puts(Keys.value(session.seed(), session.valueSizeBytes()), () -> random.nextInt(Workloads.KEYS));
+        Puts puts = new Puts(
+                session.keys()::podBytes,
+                Keys.value(session.seed(), session.valueSizeBytes()),
+                () -> random.nextInt(Workloads.KEYS));
         try (ClosedLoop loop = session.loop(puts)) {
             Figures before = UnaryWorkload.measure(session, loop, "before", session.valueSizeBytes());
             byte[] message = preparation.run();

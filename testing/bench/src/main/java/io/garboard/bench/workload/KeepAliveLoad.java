@@ -16,6 +16,7 @@ final class KeepAliveLoad implements CallListener, AutoCloseable {
 
     private static final int CONNECTIONS = 8;
 
+    private final long leaseBase;
     private final int leases;
     private final long ttlSeconds;
     private final GrpcClient client;
@@ -29,6 +30,7 @@ final class KeepAliveLoad implements CallListener, AutoCloseable {
     private boolean stopping;
 
     KeepAliveLoad(Session session, int leases, long ttlSeconds) throws IOException {
+        this.leaseBase = session.servers().leaseBase();
         this.leases = leases;
         this.ttlSeconds = ttlSeconds;
         this.client = session.client(CONNECTIONS, this);
@@ -55,7 +57,7 @@ final class KeepAliveLoad implements CallListener, AutoCloseable {
 
     private void send(int slot) {
         open++;
-        asked[slot] = 1 + next++ % leases;
+        asked[slot] = leaseBase + 1 + next++ % leases;
         byte[] message =
                 LeaseKeepAliveRequest.newBuilder().setID(asked[slot]).build().toByteArray();
         sentNanos[slot] = System.nanoTime();

@@ -1,35 +1,75 @@
 package io.garboard.bench.workload;
 
 import com.google.protobuf.ByteString;
+import io.garboard.bench.server.ExternalServers;
 import java.nio.charset.StandardCharsets;
 import java.util.SplittableRandom;
 
 /** Generates keys in the layout of Kubernetes, and random values. */
 final class Keys {
 
-    static final ByteString ALL_FROM = ByteString.copyFromUtf8("/registry/");
-    static final ByteString ALL_TO = ByteString.copyFromUtf8("/registry0");
-    private static final byte[] PATTERN = "/registry/pods/namespace-00/pod-0000000".getBytes(StandardCharsets.US_ASCII);
+    /** Kubernetes' own keys, which Garboard treats specially. Only for servers that the benchmark has started. */
+    static final Keys KUBERNETES = new Keys("");
+
+    static final Keys EXTERNAL = new Keys(ExternalServers.PREFIX);
+
+    private static final String POD = "/registry/pods/namespace-00/pod-0000000";
     private static final int NAMESPACES = 50;
     private static final int NAMESPACE_END = 27;
 
-    private Keys() {}
+    private final String prefix;
+    private final byte[] pod;
+    private final byte[] largePod;
 
-    /** Returns the key {@code /registry/pods/namespace-NN/pod-NNNNNNN} for a Pod number. */
-    static byte[] podBytes(int number) {
-        byte[] key = PATTERN.clone();
-        digits(key, NAMESPACE_END, number % NAMESPACES);
-        digits(key, key.length, number);
-        return key;
+    private Keys(String prefix) {
+        this.prefix = prefix;
+        this.pod = (prefix + POD).getBytes(StandardCharsets.US_ASCII);
+        this.largePod = (prefix + "/large" + POD).getBytes(StandardCharsets.US_ASCII);
     }
 
-    static ByteString pod(int number) {
+    /** Returns the start of the range that has all Pods. */
+    ByteString from() {
+        return ByteString.copyFromUtf8(prefix + "/registry/");
+    }
+
+    ByteString to() {
+        return Prefixes.end(from());
+    }
+
+    /** Returns the prefix of the keys that are attached to leases. */
+    ByteString leases() {
+        return ByteString.copyFromUtf8(prefix + "/leases/");
+    }
+
+    /** Returns the key {@code /registry/pods/namespace-NN/pod-NNNNNNN} for a Pod number, below the prefix. */
+    byte[] podBytes(int number) {
+        return numbered(pod, number);
+    }
+
+    /** Returns a Pod's key under {@code /large/}, outside the range of all Pods. */
+    byte[] largePodBytes(int number) {
+        return numbered(largePod, number);
+    }
+
+    ByteString pod(int number) {
         return ByteString.copyFrom(podBytes(number));
     }
 
     /** Returns the key prefix of the Pods in one namespace. */
-    static ByteString namespace(int number) {
-        return pod(number % NAMESPACES).substring(0, NAMESPACE_END + 1);
+    ByteString namespace(int number) {
+        return pod(number % NAMESPACES).substring(0, prefix.length() + NAMESPACE_END + 1);
+    }
+
+    /** Returns the last segment of a Pod's key. */
+    ByteString podName(int number) {
+        return pod(number).substring(prefix.length() + NAMESPACE_END + 1);
+    }
+
+    private static byte[] numbered(byte[] pattern, int number) {
+        byte[] key = pattern.clone();
+        digits(key, key.length - POD.length() + NAMESPACE_END, number % NAMESPACES);
+        digits(key, key.length, number);
+        return key;
     }
 
     private static void digits(byte[] key, int end, int number) {

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.garboard.bench.load.Latencies;
 import io.garboard.bench.load.LoadResult;
 import io.garboard.bench.load.WrongResponseException;
+import io.garboard.bench.server.Servers;
 import io.garboard.bench.wire.CallListener;
 import io.garboard.bench.wire.GrpcClient;
 import io.garboard.bench.wire.RpcMethod;
@@ -22,11 +23,11 @@ final class LeaseExpiry implements CallListener, AutoCloseable {
     private static final int WATCH_TAG = -1;
     private static final int PUT_TAGS = 1 << 20;
     private static final long TTL_SECONDS = 5;
-    private static final long FIRST_ID = 1L << 40;
     private static final int BATCH = 64;
-    private static final ByteString PREFIX = ByteString.copyFromUtf8("/leases/");
 
     private final Session session;
+    private final ByteString prefix;
+    private final long firstId;
     private final int leases;
     private final GrpcClient client;
     private final Histogram lateness = Latencies.histogram();
@@ -39,13 +40,15 @@ final class LeaseExpiry implements CallListener, AutoCloseable {
 
     LeaseExpiry(Session session, int leases) throws IOException {
         this.session = session;
+        this.prefix = session.keys().leases();
+        this.firstId = session.servers().leaseBase() + Servers.SHORT_LEASES;
         this.leases = leases;
         this.dueNanos = new long[leases];
         this.client = session.client(2, this);
     }
 
     Figures run() throws IOException {
-        client.stream(1, RpcMethod.WATCH, WATCH_TAG, Watchers.create(PREFIX, Prefixes.end(PREFIX), 0));
+        client.stream(1, RpcMethod.WATCH, WATCH_TAG, Watchers.create(prefix, Prefixes.end(prefix), 0));
         Waiting.until(client, () -> created, "the watcher to be created");
         for (int i = 0; i < Math.min(BATCH, leases); i++) {
             grant();
@@ -65,15 +68,15 @@ final class LeaseExpiry implements CallListener, AutoCloseable {
                     RpcMethod.LEASE_GRANT,
                     lease,
                     LeaseGrantRequest.newBuilder()
-                            .setID(FIRST_ID + lease)
+                            .setID(firstId + lease)
                             .setTTL(TTL_SECONDS)
                             .build()
                             .toByteArray());
         }
     }
 
-    private static ByteString key(int lease) {
-        return PREFIX.concat(ByteString.copyFromUtf8(Integer.toString(lease)));
+    private ByteString key(int lease) {
+        return prefix.concat(ByteString.copyFromUtf8(Integer.toString(lease)));
     }
 
     @Override
@@ -95,7 +98,7 @@ final class LeaseExpiry implements CallListener, AutoCloseable {
                     WatchResponse.parser().parseFrom(buffer, offset, length).getEventsList()) {
                 if (event.getType() == io.garboard.etcd.mvcc.Event.EventType.DELETE) {
                     String key = event.getKv().getKey().toStringUtf8();
-                    Latencies.record(lateness, now - dueNanos[Integer.parseInt(key.substring(PREFIX.size()))]);
+                    Latencies.record(lateness, now - dueNanos[Integer.parseInt(key.substring(prefix.size()))]);
                     firstDeletionNanos = deleted == 0 ? now : firstDeletionNanos;
                     deleted++;
                 }
@@ -122,7 +125,7 @@ final class LeaseExpiry implements CallListener, AutoCloseable {
                 PUT_TAGS + tag,
                 PutRequest.newBuilder()
                         .setKey(key(tag))
-                        .setLease(FIRST_ID + tag)
+                        .setLease(firstId + tag)
                         .build()
                         .toByteArray());
     }

@@ -33,10 +33,15 @@ final class LeaseWorkload implements Workload {
     }
 
     @Override
+    public String effectOnStore() {
+        return "floods it with leases, and delays the expiry of others";
+    }
+
+    @Override
     public List<Figures> run(Session session) throws IOException {
         int leases = session.scaled(LEASES);
         Figures grants;
-        Grants requests = new Grants(LONG_SECONDS);
+        Grants requests = new Grants(session.servers().leaseBase(), LONG_SECONDS);
         try (ClosedLoop loop = session.loop(requests)) {
             // Grant the leases that the keep-alive part renews later.
             loop.warmUp(leases);
@@ -54,12 +59,13 @@ final class LeaseWorkload implements Workload {
         }
     }
 
-    /** Lease grant requests with sequential ids, starting at 1. */
+    /** Lease grant requests with sequential ids, starting above {@code base}. */
     static final class Grants implements Requests {
         private final long ttlSeconds;
         private long granted;
 
-        Grants(long ttlSeconds) {
+        Grants(long base, long ttlSeconds) {
+            this.granted = base;
             this.ttlSeconds = ttlSeconds;
         }
 

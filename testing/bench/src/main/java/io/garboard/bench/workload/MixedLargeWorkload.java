@@ -37,11 +37,12 @@ final class MixedLargeWorkload implements Workload {
         Puts.prepare(session, keys, session.valueSizeBytes());
         SplittableRandom random = new SplittableRandom(session.seed());
         // The puts are outside the listed range, so that every list returns the same objects.
-        Requests puts = new LargePuts(Keys.value(session.seed(), LARGE_BYTES), () -> random.nextInt(KEYS));
+        Requests puts = new Puts(
+                session.keys()::largePodBytes, Keys.value(session.seed(), LARGE_BYTES), () -> random.nextInt(KEYS));
         Requests lists = Ranges.repeating(
                 RangeRequest.newBuilder()
-                        .setKey(Keys.ALL_FROM)
-                        .setRangeEnd(Keys.ALL_TO)
+                        .setKey(session.keys().from())
+                        .setRangeEnd(session.keys().to())
                         .build(),
                 keys,
                 keys,

@@ -47,6 +47,7 @@ final class PacedWorkload implements Workload {
     }
 
     private static final class Writer implements CallListener, AutoCloseable {
+        private final Keys keys;
         private final byte[] value;
         private final SplittableRandom random;
         private final GrpcClient client;
@@ -54,6 +55,7 @@ final class PacedWorkload implements Workload {
         private final Map<Integer, Long> sentNanos = new HashMap<>();
 
         Writer(Session session) throws IOException {
+            keys = session.keys();
             value = Keys.value(session.seed(), session.valueSizeBytes()).toByteArray();
             random = new SplittableRandom(session.seed());
             client = session.client(CONNECTIONS, this);
@@ -69,7 +71,7 @@ final class PacedWorkload implements Workload {
                         tag % CONNECTIONS,
                         RpcMethod.PUT,
                         tag,
-                        Puts.encode(Keys.podBytes(random.nextInt(Workloads.KEYS)), value));
+                        Puts.encode(keys.podBytes(random.nextInt(Workloads.KEYS)), value));
                 long due = start + (tag + 1) * INTERVAL_NANOS;
                 do {
                     client.poll(Math.max(0, TimeUnit.NANOSECONDS.toMillis(due - System.nanoTime() + 999_999)));

@@ -14,12 +14,14 @@ import java.util.function.Supplier;
 final class Pages implements Requests {
 
     private final Supplier<ByteString> starts;
+    private final ByteString end;
     private final int limit;
     private final long revision;
     private final int valueSizeBytes;
 
     Pages(Session session, Supplier<ByteString> starts, int limit) throws IOException {
         this.starts = starts;
+        this.end = session.keys().to();
         this.limit = limit;
         this.revision = Status.revision(session);
         this.valueSizeBytes = session.valueSizeBytes();
@@ -31,7 +33,7 @@ final class Pages implements Requests {
                 RpcMethod.RANGE,
                 RangeRequest.newBuilder()
                         .setKey(starts.get())
-                        .setRangeEnd(Keys.ALL_TO)
+                        .setRangeEnd(end)
                         .setLimit(limit)
                         .setRevision(revision)
                         .build());

@@ -10,6 +10,7 @@ import io.garboard.bench.wire.RpcMethod;
 import io.garboard.etcd.rpc.PutRequest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.function.IntFunction;
 import java.util.function.IntSupplier;
 
 /** Put requests that write one value to keys chosen by a supplier. Every response must have a header. */
@@ -18,10 +19,12 @@ final class Puts implements Requests {
     private static final int SLOTS = 256;
     private static final int HEADER_FIELD = 1;
 
+    private final IntFunction<byte[]> layout;
     private final byte[] value;
     private final IntSupplier keys;
 
-    Puts(ByteString value, IntSupplier keys) {
+    Puts(IntFunction<byte[]> layout, ByteString value, IntSupplier keys) {
+        this.layout = layout;
         this.value = value.toByteArray();
         this.keys = keys;
     }
@@ -30,7 +33,7 @@ final class Puts implements Requests {
     static void prepare(Session session, int count, int valueSizeBytes) throws IOException {
         if (count > 0) {
             int[] next = {0};
-            Puts puts = new Puts(Keys.value(session.seed(), valueSizeBytes), () -> next[0]++);
+            Puts puts = new Puts(session.keys()::podBytes, Keys.value(session.seed(), valueSizeBytes), () -> next[0]++);
             try (ClosedLoop loop = session.loop(Math.min(SLOTS, count), puts)) {
                 loop.warmUp(count);
             }
@@ -39,7 +42,7 @@ final class Puts implements Requests {
 
     @Override
     public Request next(int slot) {
-        return Request.of(RpcMethod.PUT, encode(Keys.podBytes(keys.getAsInt()), value));
+        return Request.of(RpcMethod.PUT, encode(layout.apply(keys.getAsInt()), value));
     }
 
     /** Encodes a {@link PutRequest} directly, to avoid the cost of its builder. */

@@ -22,6 +22,11 @@ record ReadyWorkload(String name, String summary, int keys) implements Workload 
     }
 
     @Override
+    public boolean restarts() {
+        return keys > 0;
+    }
+
+    @Override
     public List<Figures> run(Session session) throws IOException, InterruptedException {
         if (keys > 0) {
             Puts.prepare(session, session.scaled(keys), VALUE_BYTES);

@@ -28,6 +28,11 @@ final class SnapshotWorkload implements Workload {
     }
 
     @Override
+    public String effectOnStore() {
+        return "adds a million keys, and downloads all its data";
+    }
+
+    @Override
     public List<Figures> run(Session session) throws IOException {
         int objects = session.scaled(OBJECTS);
         Disturbance.prepare(session, objects, objects, session.valueSizeBytes());

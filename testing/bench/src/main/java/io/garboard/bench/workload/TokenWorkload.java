@@ -35,6 +35,16 @@ final class TokenWorkload implements Workload {
     }
 
     @Override
+    public String effectOnStore() {
+        return "enables authentication, which locks out its clients";
+    }
+
+    @Override
+    public boolean addsUser() {
+        return true;
+    }
+
+    @Override
     public List<Figures> run(Session session) throws IOException {
         List<Figures> turns = new ArrayList<>();
         Requests puts = Workloads.puts(session);

@@ -45,6 +45,7 @@ final class WatchFanoutWorkload implements Workload {
         private static final int PUT_TAG = -1;
         private static final int KEYS = 1000;
 
+        private final Keys keys;
         private final byte[] value;
         private final int watchers;
         private final GrpcClient client;
@@ -58,12 +59,13 @@ final class WatchFanoutWorkload implements Workload {
         private long acknowledged;
 
         Fanout(Session session) throws IOException {
+            keys = session.keys();
             value = Keys.value(session.seed(), session.valueSizeBytes()).toByteArray();
             putNanos = new long[session.inFlight()];
             watchers = session.scaled(WATCHERS);
             int connections = Math.min(CONNECTIONS, watchers);
             client = session.client(connections, this);
-            byte[] create = Watchers.create(Keys.ALL_FROM, Keys.ALL_TO, 0);
+            byte[] create = Watchers.create(keys.from(), keys.to(), 0);
             for (int i = 0; i < watchers; i++) {
                 client.stream(i % connections, RpcMethod.WATCH, i, create);
             }
@@ -78,7 +80,7 @@ final class WatchFanoutWorkload implements Workload {
             do {
                 Waiting.until(client, this::mayPut, "events and acknowledgements");
                 putNanos[(int) (sent % putNanos.length)] = System.nanoTime();
-                client.call(0, RpcMethod.PUT, PUT_TAG, Puts.encode(Keys.podBytes((int) (sent++ % KEYS)), value));
+                client.call(0, RpcMethod.PUT, PUT_TAG, Puts.encode(keys.podBytes((int) (sent++ % KEYS)), value));
             } while (System.nanoTime() - start < nanos);
             long wanted = sent * watchers;
             Waiting.until(client, () -> events >= wanted && acknowledged == sent, "the last events");

@@ -50,6 +50,7 @@ final class WatchLatencyWorkload implements Workload {
         private static final int PUT_TAG = -1;
         private static final int KEYS = 1000;
 
+        private final Keys keys;
         private final byte[] value;
         private final GrpcClient client;
         private final Histogram fromPut = Latencies.histogram();
@@ -59,9 +60,10 @@ final class WatchLatencyWorkload implements Workload {
         private long acknowledgedNanos;
 
         Pair(Session session) throws IOException {
+            keys = session.keys();
             value = Keys.value(session.seed(), session.valueSizeBytes()).toByteArray();
             client = session.client(2, this);
-            client.stream(1, RpcMethod.WATCH, 0, Watchers.create(Keys.ALL_FROM, Keys.ALL_TO, 0));
+            client.stream(1, RpcMethod.WATCH, 0, Watchers.create(keys.from(), keys.to(), 0));
             Waiting.until(client, () -> created, "the watcher to be created");
         }
 
@@ -74,7 +76,7 @@ final class WatchLatencyWorkload implements Workload {
                 eventNanos = 0;
                 acknowledgedNanos = 0;
                 long putNanos = System.nanoTime();
-                client.call(0, RpcMethod.PUT, PUT_TAG, Puts.encode(Keys.podBytes((int) (puts % KEYS)), value));
+                client.call(0, RpcMethod.PUT, PUT_TAG, Puts.encode(keys.podBytes((int) (puts % KEYS)), value));
                 Waiting.until(client, () -> eventNanos != 0 && acknowledgedNanos != 0, "an event");
                 Latencies.record(fromPut, eventNanos - putNanos);
                 Latencies.record(fromAcknowledgement, eventNanos - acknowledgedNanos);

@@ -52,6 +52,7 @@ final class WatchManyWorkload implements Workload {
     private static final class Crowd implements CallListener, AutoCloseable {
         private static final int PUT_TAGS = 1 << 20;
 
+        private final Keys keys;
         private final byte[] value;
         private final int watchers;
         private final int slots;
@@ -66,6 +67,7 @@ final class WatchManyWorkload implements Workload {
         private boolean stopping;
 
         Crowd(Session session) throws IOException {
+            keys = session.keys();
             value = Keys.value(session.seed(), session.valueSizeBytes()).toByteArray();
             watchers = session.scaled(WATCHERS);
             slots = Math.min(session.inFlight(), watchers / 2 + 1);
@@ -86,10 +88,10 @@ final class WatchManyWorkload implements Workload {
         }
 
         /** Encodes a request to watch one key, with the watch id {@code key + 1}. */
-        private static byte[] watch(int key) {
+        private byte[] watch(int key) {
             return WatchRequest.newBuilder()
                     .setCreateRequest(WatchCreateRequest.newBuilder()
-                            .setKey(ByteString.copyFrom(Keys.podBytes(key)))
+                            .setKey(ByteString.copyFrom(keys.podBytes(key)))
                             .setWatchId(key + 1))
                     .build()
                     .toByteArray();
@@ -120,7 +122,7 @@ final class WatchManyWorkload implements Workload {
             outstanding[key] = 2;
             open++;
             putNanos[key] = System.nanoTime();
-            client.call(key % CONNECTIONS, RpcMethod.PUT, PUT_TAGS + key, Puts.encode(Keys.podBytes(key), value));
+            client.call(key % CONNECTIONS, RpcMethod.PUT, PUT_TAGS + key, Puts.encode(keys.podBytes(key), value));
         }
 
         private void arrived(int key) {

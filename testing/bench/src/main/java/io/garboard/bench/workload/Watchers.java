@@ -18,12 +18,16 @@ final class Watchers implements CallListener, AutoCloseable {
     private long created;
     private long events;
 
-    /** Opens {@code count} watches on {@code /registry/}, and waits until all are created. */
+    /** Opens {@code count} watches on all Pods, and waits until all are created. */
     Watchers(Session session, int count) throws IOException {
         this.count = count;
         this.client = session.client(2, this);
         for (int i = 0; i < count; i++) {
-            client.stream(i % 2, RpcMethod.WATCH, i, create(Keys.ALL_FROM, Keys.ALL_TO, 0));
+            client.stream(
+                    i % 2,
+                    RpcMethod.WATCH,
+                    i,
+                    create(session.keys().from(), session.keys().to(), 0));
         }
         Waiting.until(client, () -> created == count, "watchers to be created");
     }

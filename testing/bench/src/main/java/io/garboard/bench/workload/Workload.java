@@ -18,6 +18,21 @@ public interface Workload {
     /** Runs the workload, including any preparation and warm-up. Returns the results of its measured parts. */
     List<Figures> run(Session session) throws IOException, InterruptedException;
 
+    /** Returns what the workload does to a store as a whole, or an empty string if it only uses its own keys. */
+    default String effectOnStore() {
+        return "";
+    }
+
+    /** Returns whether the workload adds the user root for a while. */
+    default boolean addsUser() {
+        return false;
+    }
+
+    /** Returns whether the workload restarts the members, which works only if the benchmark has started them. */
+    default boolean restarts() {
+        return false;
+    }
+
     /** Returns whether the workload is deprecated: it then runs only if named, and prints its summary as a warning. */
     default boolean isDeprecated() {
         return false;

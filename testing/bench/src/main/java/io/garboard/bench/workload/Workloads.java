@@ -63,7 +63,10 @@ public final class Workloads {
 
     static Requests puts(Session session) {
         SplittableRandom random = new SplittableRandom(session.seed());
-        return new Puts(Keys.value(session.seed(), session.valueSizeBytes()), () -> random.nextInt(KEYS));
+        return new Puts(
+                session.keys()::podBytes,
+                Keys.value(session.seed(), session.valueSizeBytes()),
+                () -> random.nextInt(KEYS));
     }
 
     private static Requests gets(Session session) {
@@ -71,7 +74,7 @@ public final class Workloads {
         int keys = session.scaled(KEYS);
         return new Ranges(
                 () -> RangeRequest.newBuilder()
-                        .setKey(Keys.pod(random.nextInt(keys)))
+                        .setKey(session.keys().pod(random.nextInt(keys)))
                         .build()
                         .toByteArray(),
                 1,
@@ -80,8 +83,6 @@ public final class Workloads {
     }
 
     private static Workload list(String name, String summary, int keys, boolean serializable, boolean keysOnly) {
-        RangeRequest request =
-                everything().setSerializable(serializable).setKeysOnly(keysOnly).build();
         return new UnaryWorkload(
                 name,
                 summary,
@@ -89,11 +90,17 @@ public final class Workloads {
                 keys,
                 false,
                 session -> Ranges.repeating(
-                        request, session.scaled(keys), session.scaled(keys), keysOnly ? 0 : session.valueSizeBytes()));
+                        everything(session)
+                                .setSerializable(serializable)
+                                .setKeysOnly(keysOnly)
+                                .build(),
+                        session.scaled(keys),
+                        session.scaled(keys),
+                        keysOnly ? 0 : session.valueSizeBytes()));
     }
 
     private static Requests counts(Session session) {
-        return Ranges.repeating(everything().setCountOnly(true).build(), 0, session.scaled(MANY_KEYS), 0);
+        return Ranges.repeating(everything(session).setCountOnly(true).build(), 0, session.scaled(MANY_KEYS), 0);
     }
 
     /** Returns requests for list pages with random start keys, all at the revision reached after preloading. */
@@ -103,13 +110,16 @@ public final class Workloads {
         // Keys sort by namespace first, so starting in the first half of the namespaces guarantees a full page.
         ByteString[] starts = new ByteString[1000];
         for (int i = 0; i < starts.length; i++) {
-            starts[i] = Keys.namespace(random.nextInt(25))
-                    .concat(Keys.pod(random.nextInt(keys)).substring(28));
+            starts[i] = session.keys()
+                    .namespace(random.nextInt(25))
+                    .concat(session.keys().podName(random.nextInt(keys)));
         }
         return new Pages(session, () -> starts[random.nextInt(starts.length)], Math.min(PAGE_KEYS, keys / 4));
     }
 
-    private static RangeRequest.Builder everything() {
-        return RangeRequest.newBuilder().setKey(Keys.ALL_FROM).setRangeEnd(Keys.ALL_TO);
+    private static RangeRequest.Builder everything(Session session) {
+        return RangeRequest.newBuilder()
+                .setKey(session.keys().from())
+                .setRangeEnd(session.keys().to());
     }
 }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.linecorp.armeria.server.grpc.GrpcService;
 import io.garboard.bench.load.ProcessUsage;
 import io.garboard.bench.server.Servers;
+import io.garboard.bench.wire.Guard;
 import io.garboard.bench.wire.TestServer;
 import io.garboard.etcd.rpc.AuthDisableRequest;
 import io.garboard.etcd.rpc.AuthDisableResponse;
@@ -35,12 +36,36 @@ class TokenWorkloadTest {
 
     private final AtomicBoolean hasRoot = new AtomicBoolean();
     private volatile boolean enabled;
+    private volatile String password = "";
+    private final AtomicBoolean failsLogIn = new AtomicBoolean();
+    private volatile boolean failsGrant;
 
     @Test
     void leavesNoUserBehind() throws IOException {
         run(null);
         assertThat(hasRoot).isFalse();
         assertThat(enabled).isFalse();
+    }
+
+    @Test
+    void thePasswordCannotBeGuessed() throws IOException {
+        run(null);
+        assertThat(password).hasSizeGreaterThan(20);
+    }
+
+    @Test
+    void aFailedLoginLeavesNoUserBehind() {
+        failsLogIn.set(true);
+        assertThatThrownBy(() -> run(null)).hasMessageContaining("AUTHENTICATE");
+        assertThat(hasRoot).isFalse();
+        assertThat(enabled).isFalse();
+    }
+
+    @Test
+    void aFailedGrantLeavesNoUserBehind() {
+        failsGrant = true;
+        assertThatThrownBy(() -> run(null)).hasMessageContaining("USER_GRANT_ROLE");
+        assertThat(hasRoot).isFalse();
     }
 
     @Test
@@ -68,7 +93,8 @@ class TokenWorkloadTest {
                     1_000_000,
                     1_000_000,
                     1,
-                    1);
+                    1,
+                    Guard.NONE);
             assertThat(new TokenWorkload().run(session)).hasSize(20);
         }
     }
@@ -90,6 +116,7 @@ class TokenWorkloadTest {
     private final class Auth extends AuthGrpc.AuthImplBase {
         @Override
         public void userAdd(AuthUserAddRequest request, StreamObserver<AuthUserAddResponse> responses) {
+            password = request.getPassword();
             respond(!hasRoot.getAndSet(true), responses, AuthUserAddResponse.getDefaultInstance());
         }
 
@@ -101,7 +128,7 @@ class TokenWorkloadTest {
         @Override
         public void userGrantRole(
                 AuthUserGrantRoleRequest request, StreamObserver<AuthUserGrantRoleResponse> responses) {
-            respond(true, responses, AuthUserGrantRoleResponse.getDefaultInstance());
+            respond(!failsGrant, responses, AuthUserGrantRoleResponse.getDefaultInstance());
         }
 
         @Override
@@ -119,7 +146,7 @@ class TokenWorkloadTest {
         @Override
         public void authenticate(AuthenticateRequest request, StreamObserver<AuthenticateResponse> responses) {
             respond(
-                    enabled,
+                    enabled && !failsLogIn.getAndSet(false),
                     responses,
                     AuthenticateResponse.newBuilder().setToken("token").build());
         }

@@ -49,7 +49,7 @@ class WireScanTest {
 
     @Test
     void aPutIsEncodedAsProtobufDoes() throws Exception {
-        byte[] key = Keys.podBytes(123);
+        byte[] key = Keys.KUBERNETES.podBytes(123);
         byte[] value = new byte[500];
         assertThat(PutRequest.parseFrom(Puts.encode(key, value)))
                 .isEqualTo(PutRequest.newBuilder()
@@ -60,9 +60,9 @@ class WireScanTest {
 
     @Test
     void keysAreSpreadOverNamespaces() {
-        assertThat(Keys.pod(123).toStringUtf8()).isEqualTo("/registry/pods/namespace-23/pod-0000123");
-        assertThat(Keys.pod(0).toStringUtf8()).isEqualTo("/registry/pods/namespace-00/pod-0000000");
-        assertThat(Keys.namespace(57).toStringUtf8()).isEqualTo("/registry/pods/namespace-07/");
+        assertThat(Keys.KUBERNETES.pod(123).toStringUtf8()).isEqualTo("/registry/pods/namespace-23/pod-0000123");
+        assertThat(Keys.KUBERNETES.pod(0).toStringUtf8()).isEqualTo("/registry/pods/namespace-00/pod-0000000");
+        assertThat(Keys.KUBERNETES.namespace(57).toStringUtf8()).isEqualTo("/registry/pods/namespace-07/");
     }
 
     @Test
@@ -76,7 +76,8 @@ class WireScanTest {
             assertThatThrownBy(() -> wrong.onResponse(0, RESPONSE, 0, RESPONSE.length))
                     .isInstanceOf(WrongResponseException.class);
         }
-        assertThatThrownBy(() -> new Puts(ByteString.EMPTY, () -> 0).onResponse(0, new byte[0], 0, 0))
+        assertThatThrownBy(() ->
+                        new Puts(Keys.KUBERNETES::podBytes, ByteString.EMPTY, () -> 0).onResponse(0, new byte[0], 0, 0))
                 .isInstanceOf(WrongResponseException.class);
     }
 }
