@@ -24,6 +24,7 @@ import io.garboard.server.flags.FlagException;
 import io.garboard.server.wiring.EmptyPasswordCheck;
 import io.garboard.server.wiring.ImportChecks;
 import io.garboard.server.wiring.OpenPorts;
+import io.garboard.server.wiring.Preflight;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.net.InetSocketAddress;
@@ -107,6 +108,7 @@ final class PreflightCommand implements Callable<Integer> {
             check("certificates", () -> local.certificates(Instant.now()));
             check("data directory", local::dataDirectory);
             warnOfOpenDoors(config);
+            Preflight.volumeWarning(config).ifPresent(output::warn);
             // The data size is unknown if the "members" check could not get etcd's status.
             if (dataBytes > 0) {
                 check("disk space", () -> local.diskSpace(dataBytes, members.size()));

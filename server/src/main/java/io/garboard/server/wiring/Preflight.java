@@ -24,6 +24,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
@@ -32,9 +33,15 @@ import java.util.stream.Collectors;
  * operators go back to the old image or flags, which need the old data. The import or conversion itself tests the
  * backend and its options. All other starts check only ports and TLS files, to fail before bootstrapping a cluster.
  */
-final class Preflight {
+public final class Preflight {
     static final WalIdentity ANY_MEMBER = new WalIdentity(1, 1);
     private static final String UNCHANGED = ". The data is unchanged: fix this, and restart";
+
+    /** Data at the quota's second ceiling takes up to 2.5 quotas in files, and a snapshot of it another 1.25. */
+    private static final int QUOTAS_PER_VOLUME_MIN = 4;
+
+    /** As in the sizing table, which also allows for cleaning up after a runaway. */
+    private static final int QUOTAS_PER_VOLUME = 8;
 
     private Preflight() {}
 
@@ -87,6 +94,29 @@ final class Preflight {
             throw new IOException("the data takes " + inUseBytes + " bytes, so the quota of " + quotaBytes
                     + " would reject every write: raise --quota-backend-bytes");
         }
+    }
+
+    /** Returns a warning if the data directory's volume can be full before the quota refuses a runaway's writes. */
+    public static Optional<String> volumeWarning(ServerConfig config) {
+        MemberConfig member;
+        try {
+            member = member(config);
+        } catch (IllegalArgumentException e) {
+            // The member's start, or checkSettings, reports invalid settings.
+            return Optional.empty();
+        }
+        // The size is 0 if it is unknown.
+        long volumeMib = config.dataDir().toFile().getTotalSpace() >> 20;
+        long quotaMib = member.quotaBytes() >> 20;
+        long walMib = config.walDir() == null ? member.node().retention().logBytesMax() >> 20 : 0;
+        if (volumeMib == 0 || quotaMib < 0 || volumeMib >= QUOTAS_PER_VOLUME_MIN * quotaMib + walMib) {
+            return Optional.empty();
+        }
+        return Optional.of("the volume of " + config.dataDir() + " has " + volumeMib
+                + " MiB, so it can be full before the quota of " + quotaMib
+                + " MiB acts, and all writes would then stop. Enlarge it to "
+                + Math.max(QUOTAS_PER_VOLUME * quotaMib, 3 * walMib)
+                + " MiB, or lower --quota-backend-bytes on all members if the data leaves room for that");
     }
 
     private static MemberConfig member(ServerConfig config) {

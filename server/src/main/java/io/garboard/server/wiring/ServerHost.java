@@ -91,6 +91,7 @@ final class ServerHost implements Startup.Host, StoreBackups.Host {
                             "--backend-option {} has no effect on backend {}: it belongs to another backend",
                             key,
                             backend));
+            Preflight.volumeWarning(config).ifPresent(warning -> LOG.warn("{}", warning));
             return new ServerAssembly.Prepared(Objects.requireNonNull(data), backend(backend));
         } catch (IOException e) {
             if (data != null) {

@@ -54,6 +54,15 @@ class CommandsTest {
     }
 
     @Test
+    void preflightWarnsOfAVolumeThatFillsBeforeTheQuota(@TempDir Path directory) {
+        environment.put("ETCDCTL_ENDPOINTS", "unix://" + directory.resolve("absent"));
+        String quota = "--quota-backend-bytes=" + directory.toFile().getTotalSpace();
+        assertThat(run("preflight", "--", "--data-dir=" + directory, quota)).isEqualTo(4);
+        assertThat(out()).contains("ok    flags");
+        assertThat(err()).contains("can be full before the quota");
+    }
+
+    @Test
     void inspectNamesAForcedStartAsScriptsKnowIt(@TempDir Path directory) throws IOException {
         DataDir dir = DataDirectory.at(directory, null);
         Files.createFile(Files.createDirectories(dir.path(Name.STORAGE)).resolve("data"));

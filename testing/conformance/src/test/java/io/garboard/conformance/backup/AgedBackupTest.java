@@ -40,7 +40,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Hours of a cluster's writes under the default backup settings, and then a lost volume. The member's clock advances with the
- * writes. {@code .ci/run day} sets {@code -Dnodes}, {@code -Dhours}, {@code -Dvolume} and {@code -Dcgroup}.
+ * writes. {@code .ci/run day} sets {@code -Dnodes}, {@code -Dhours}, {@code -Dquota}, {@code -Dvolume} and
+ * {@code -Dcgroup}.
  */
 @Tag("conformance")
 @ExtendWith(BusyServers.class)
@@ -71,7 +72,8 @@ class AgedBackupTest {
                         directory.resolve("backup.yaml"),
                         "store: {type: directory, path: " + store + "}\nkeyService: {provider: local, keyFile: "
                                 + keys.keyFile() + "}");
-        String[] flags = {"--self-managed", "--data-dir=" + data, keys.flag(), backups};
+        String quota = "--quota-backend-bytes=" + Long.getLong("quota", 0);
+        String[] flags = {"--self-managed", "--data-dir=" + data, quota, keys.flag(), backups};
         try (WrongClock clock = found.get();
                 ServerProcess member = smallMember()) {
             clock.set(AGE.plus(PAUSE).negated());
