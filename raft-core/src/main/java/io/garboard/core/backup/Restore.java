@@ -224,6 +224,8 @@ public final class Restore {
             if (whole == null) {
                 throw new IOException("the base snapshot is newer than revision " + toRevision);
             }
+            // An etcd before 3.5.16 compacts away the newest rows if they are tombstones.
+            lastRevision = Math.max(lastRevision, KeyHistory.oldestRevision(whole));
             putUnversioned(loader, whole, next == null ? whole : next);
         } finally {
             close(whole);

@@ -9,6 +9,7 @@ import io.garboard.bolt.BoltWriter;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.membership.ClusterMembership;
 import io.garboard.core.metrics.DurationObserver;
+import io.garboard.core.mvcc.LoadedKeySpace;
 import io.garboard.core.row.Revision;
 import io.garboard.core.service.SnapshotStream;
 import io.garboard.core.storage.BackendCommitLoop;
@@ -182,6 +183,24 @@ class SavedStateTest {
             state.fill(restored, 0, rows -> {});
         }
         assertThat(rows(restored)).isEqualTo(rows(backend));
+    }
+
+    /** An etcd before 3.5.16 compacts away the newest rows if they are tombstones. */
+    @Test
+    void aBumpStartsFromACompactionAfterTheLastRow() throws Exception {
+        WriteBatch batch = new WriteBatch();
+        for (String name : List.of(Restore.SCHEDULED_COMPACTION, Restore.FINISHED_COMPACTION)) {
+            batch.put(Tables.META, name.getBytes(US_ASCII), Revision.key(5_000, 0));
+        }
+        backend.commit(batch);
+        InMemoryStorage restored = new InMemoryStorage();
+
+        long revision = SavedState.open(save(), false).fill(restored, 1_000, left -> {});
+
+        try (ReadView view = restored.openReadView()) {
+            assertThat(LoadedKeySpace.scheduledCompactRevision(view)).isEqualTo(6_000);
+        }
+        assertThat(revision).isEqualTo(5_000);
     }
 
     /** A day of changes every ten seconds has 8,640 files. */
