@@ -1,6 +1,7 @@
 package io.garboard.core.backup;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnknownFieldSet;
 import io.garboard.core.cluster.ClusterMember;
 import io.garboard.core.membership.ClusterMemberJson;
@@ -69,7 +70,12 @@ final class EtcdMembership {
     }
 
     private boolean readSnapshot(Path file) throws IOException {
-        UnknownFieldSet envelope = UnknownFieldSet.parseFrom(Files.readAllBytes(file));
+        UnknownFieldSet envelope;
+        try {
+            envelope = UnknownFieldSet.parseFrom(Files.readAllBytes(file));
+        } catch (InvalidProtocolBufferException e) {
+            return false;
+        }
         CRC32C crc = new CRC32C();
         crc.update(EtcdWal.bytes(envelope, 2).asReadOnlyByteBuffer());
         if (crc.getValue() != EtcdWal.number(envelope, 1)) {

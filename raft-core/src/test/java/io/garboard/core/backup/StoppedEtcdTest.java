@@ -364,6 +364,8 @@ class StoppedEtcdTest {
         Path file = directory.resolve("member/snap/8.snap");
         Files.write(file, proto(1, sum.getValue() ^ 1, 2, snapshot).toByteArray());
         assertThat(members()).as("corrupt").containsExactly(1L, 2L);
+        Files.write(file, proto(1, sum.getValue(), 2, snapshot).substring(0, 10).toByteArray());
+        assertThat(members()).as("truncated").containsExactly(1L, 2L);
         Files.write(file, proto(1, sum.getValue(), 2, snapshot).toByteArray());
         assertThat(members()).containsExactly(1L);
         change(10, ADD, 2);
