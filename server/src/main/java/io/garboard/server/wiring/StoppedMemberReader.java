@@ -30,6 +30,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
@@ -207,6 +208,8 @@ public record StoppedMemberReader(ConfiguredBackends backends) implements Stoppe
                 Path target = to.resolve(from.relativize(file));
                 DurableFiles.createDirectories(Objects.requireNonNull(target.getParent()));
                 Files.copy(file, target, StandardCopyOption.REPLACE_EXISTING);
+                // Files.copy keeps the mode of a write-protected source, and opening the copy writes to it.
+                Files.setPosixFilePermissions(target, PosixFilePermissions.fromString("rw-------"));
             }
         } catch (UncheckedIOException e) {
             throw e.getCause();

@@ -21,6 +21,7 @@ import io.garboard.core.wal.WalOptions;
 import io.garboard.core.wal.WriteAheadLog;
 import io.garboard.etcd.rpc.PutRequest;
 import io.garboard.etcd.wire.PutResponse;
+import io.garboard.lifecycle.restore.StoppedDirectory.Purpose;
 import io.garboard.lifecycle.startup.BackendConversion;
 import io.garboard.lifecycle.startup.Bootstrap;
 import io.garboard.lifecycle.startup.StartEnvironment;
@@ -32,17 +33,22 @@ import io.garboard.server.launch.DataDirectory;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermission;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -105,6 +111,40 @@ class StoppedMemberReaderTest {
         check(softly, export, "export", source, directory.resolve("plain.db").toString());
         softly.assertAll();
         assertThat(hashes(dir.root())).isEqualTo(before);
+    }
+
+    /** Looks at the copy's modes during a warning, since root could write to it whatever they are. */
+    @Test
+    void theCopyOfAWriteProtectedMemberIsWritable() throws IOException {
+        DataDir dir = DataDirectory.at(directory.resolve("source"), null);
+        copy(sample("later").root(), dir.root());
+        bringInto("no WAL", dir);
+        for (Path file : files(dir.root())) {
+            if (Files.isRegularFile(file)) {
+                Files.setPosixFilePermissions(file, Set.of(PosixFilePermission.OWNER_READ));
+            }
+        }
+        Path work = Files.createDirectory(directory.resolve("work"));
+        List<Set<PosixFilePermission>> modes = new ArrayList<>();
+
+        new StoppedMemberReader(ScratchMember.backends(List.of()))
+                .read(dir, work, Purpose.LENIENT_RESTORE, warning -> modes.addAll(modes(work)))
+                .state()
+                .close();
+
+        assertThat(modes).isNotEmpty().allMatch(mode -> mode.contains(PosixFilePermission.OWNER_WRITE));
+    }
+
+    private static List<Set<PosixFilePermission>> modes(Path root) {
+        try {
+            List<Set<PosixFilePermission>> modes = new ArrayList<>();
+            for (Path file : files(root)) {
+                modes.add(Files.getPosixFilePermissions(file));
+            }
+            return modes;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     private static void bringInto(String state, DataDir dir) throws IOException {
