@@ -52,11 +52,7 @@ final class FileTrial {
 
     void look() {
         List<?> before = seen;
-        try {
-            seen = inputs.get();
-        } catch (RuntimeException e) {
-            error = ErrorText.of(e);
-            checked = null;
+        if (!readInputs()) {
             return;
         }
         boolean isRetryDue = mayRetry && ++looksSinceCheck >= RETRY_LOOKS;
@@ -72,6 +68,21 @@ final class FileTrial {
         } catch (IOException | StartException | ConfigException | FlagException | RuntimeException e) {
             error = ErrorText.of(e);
             mayRetry = !isRefusal(e);
+            // The files that the check itself has added to the inputs are no reason to repeat it.
+            if (!mayRetry && readInputs()) {
+                checked = seen;
+            }
+        }
+    }
+
+    private boolean readInputs() {
+        try {
+            seen = inputs.get();
+            return true;
+        } catch (RuntimeException e) {
+            error = ErrorText.of(e);
+            checked = null;
+            return false;
         }
     }
 

@@ -12,6 +12,8 @@ import io.garboard.encryption.keyring.KeyringEditor;
 import io.garboard.encryption.local.LocalKeyFile;
 import io.garboard.server.config.ServerConfig;
 import io.garboard.server.config.StartArguments;
+import io.garboard.spi.encryption.KeyServiceException;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -20,6 +22,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -188,6 +191,29 @@ class NextStartCheckTest {
         trial.look();
         trial.look();
         assertThat(trial.error()).isEmpty();
+    }
+
+    @Test
+    void aRefusalIsNotRepeatedForTheFilesThatItsCheckHasFound() {
+        List<String> files = new ArrayList<>();
+        AtomicInteger logins = new AtomicInteger();
+        FileTrial trial = new FileTrial(() -> List.copyOf(files), () -> {
+            if (logins.incrementAndGet() == 1) {
+                files.add("pin");
+            }
+            throw new IOException(new KeyServiceException(KeyServiceException.Kind.REFUSED, "wrong PIN"));
+        });
+        files.add("config");
+        for (int i = 0; i < 30; i++) {
+            trial.look();
+        }
+        assertThat(logins).hasValue(1);
+        assertThat(trial.error()).isNotEmpty();
+
+        files.set(1, "corrected pin");
+        trial.look();
+        trial.look();
+        assertThat(logins).hasValue(2);
     }
 
     @Test
