@@ -13,7 +13,7 @@ import io.garboard.conformance.harness.Insist;
 import io.garboard.conformance.harness.ServerKind;
 import io.garboard.conformance.harness.ServerProcess;
 import io.garboard.conformance.kubernetes.ApiObjects.Name;
-import io.garboard.conformance.kubernetes.ApiObjects.Type;
+import io.garboard.conformance.kubernetes.ApiObjects.ResourceType;
 import io.garboard.etcd.rpc.RangeRequest;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -61,7 +61,7 @@ class UndeleteByKubernetesTest {
         static final Providers SECRETS = new Providers("one", IDENTITY);
         static final Providers ALL = new Providers("one", "one");
 
-        boolean encrypts(Type type) {
+        boolean encrypts(ResourceType type) {
             return !(type.equals(ApiObjects.SECRET) ? secrets : others).equals(IDENTITY);
         }
 
@@ -154,8 +154,8 @@ class UndeleteByKubernetesTest {
                         "--disable-admission-plugins=ServiceAccount")) {
             ApiObjects api = new ApiObjects(plane);
             api.demand("POST", ApiObjects.SECRET.path("kube-system"), "{'metadata':{'name':'bystander'}}");
-            Type widgets = api.define("Widget", "example.com", true, "shared");
-            Type gadgets = api.define("Gadget", "example.com", false, "shared");
+            ResourceType widgets = api.define("Widget", "example.com", true, "shared");
+            ResourceType gadgets = api.define("Gadget", "example.com", false, "shared");
             for (int i = 0; i < graphs(); i++) {
                 SplittableRandom own = random.split();
                 trials.add(new UndeleteTrial(
