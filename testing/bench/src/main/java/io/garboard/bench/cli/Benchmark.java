@@ -171,7 +171,7 @@ final class Benchmark {
                 if (!objection.isEmpty()) {
                     throw new IOException(objection);
                 }
-                external.begin(shared);
+                external.begin(workload.name(), shared);
             }
             return workload.run(new Session(
                     servers,

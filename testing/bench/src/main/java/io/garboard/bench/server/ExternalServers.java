@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ExternalServers implements Servers {
 
-    public static final String PREFIX = "/garboard-bench";
+    private static final String PREFIX = "/garboard-bench";
 
     private static final ByteString OWN_FROM = ByteString.copyFromUtf8(PREFIX + "/");
     private static final ByteString OWN_TO = ByteString.copyFromUtf8(PREFIX + "0");
@@ -52,7 +52,9 @@ public final class ExternalServers implements Servers {
     private final @Nullable SSLContext tls;
     private final long leaseBase = ThreadLocalRandom.current().nextLong(1, 1L << 31) << 32;
     private @Nullable QuotaGuard quota;
-    private boolean begun;
+
+    /** The prefix of this run's keys; empty until it has begun. */
+    private String runPrefix = "";
 
     private ExternalServers(List<InetSocketAddress> addresses, @Nullable SSLContext tls) {
         this.addresses = addresses;
@@ -107,11 +109,12 @@ public final class ExternalServers implements Servers {
     /**
      * Prepares a run: deletes the keys that a killed run has left, which would falsify lists and counts.
      *
+     * @param workload names the run's prefix, so that different workloads can run side by side
      * @param shared whether the store has others' data, so that the run must stay clear of its quota
      */
-    public void begin(boolean shared) throws IOException {
+    public void begin(String workload, boolean shared) throws IOException {
+        runPrefix = PREFIX + "/" + workload;
         deleteKeys();
-        begun = true;
         if (shared) {
             quota = new QuotaGuard(this);
         }
@@ -130,6 +133,11 @@ public final class ExternalServers implements Servers {
     @Override
     public boolean isExternal() {
         return true;
+    }
+
+    @Override
+    public String keyPrefix() {
+        return runPrefix;
     }
 
     @Override
@@ -162,13 +170,13 @@ public final class ExternalServers implements Servers {
         if (quota != null) {
             quota.close();
         }
-        if (begun) {
+        if (!runPrefix.isEmpty()) {
             try {
                 deleteKeys();
                 revokeLeases();
             } catch (IOException e) {
                 throw new IOException(
-                        "cannot clean up: " + e.getMessage() + ". Run etcdctl del --prefix " + PREFIX
+                        "cannot clean up: " + e.getMessage() + ". Run etcdctl del --prefix " + runPrefix
                                 + "/. The benchmark's leases expire within an hour",
                         e);
             }
@@ -177,14 +185,16 @@ public final class ExternalServers implements Servers {
 
     /** Deletes in pages, since a store may refuse a large range. The last delete orders after puts still in flight. */
     private void deleteKeys() throws IOException {
+        ByteString from = ByteString.copyFromUtf8(runPrefix + "/");
+        ByteString to = ByteString.copyFromUtf8(runPrefix + "0");
         RangeResponse page;
         do {
-            page = keys(OWN_FROM, OWN_TO, PAGE_KEYS);
+            page = keys(from, to, PAGE_KEYS);
             ask(
                     RpcMethod.DELETE_RANGE,
                     DeleteRangeRequest.newBuilder()
-                            .setKey(OWN_FROM)
-                            .setRangeEnd(page.getMore() ? after(page) : OWN_TO)
+                            .setKey(from)
+                            .setRangeEnd(page.getMore() ? after(page) : to)
                             .build());
         } while (page.getKvsCount() > 0);
     }

@@ -26,6 +26,11 @@ public interface Servers extends AutoCloseable {
         return null;
     }
 
+    /** Returns what precedes every key. It is empty only for members that the benchmark has started. */
+    default String keyPrefix() {
+        return "";
+    }
+
     /** Returns whether the members were already running, so that others may rely on them. */
     default boolean isExternal() {
         return false;

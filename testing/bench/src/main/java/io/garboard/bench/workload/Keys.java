@@ -1,7 +1,6 @@
 package io.garboard.bench.workload;
 
 import com.google.protobuf.ByteString;
-import io.garboard.bench.server.ExternalServers;
 import java.nio.charset.StandardCharsets;
 import java.util.SplittableRandom;
 
@@ -11,8 +10,6 @@ final class Keys {
     /** Kubernetes' own keys, which Garboard treats specially. Only for servers that the benchmark has started. */
     static final Keys KUBERNETES = new Keys("");
 
-    static final Keys EXTERNAL = new Keys(ExternalServers.PREFIX);
-
     private static final String POD = "/registry/pods/namespace-00/pod-0000000";
     private static final int NAMESPACES = 50;
     private static final int NAMESPACE_END = 27;
@@ -21,7 +18,7 @@ final class Keys {
     private final byte[] pod;
     private final byte[] largePod;
 
-    private Keys(String prefix) {
+    Keys(String prefix) {
         this.prefix = prefix;
         this.pod = (prefix + POD).getBytes(StandardCharsets.US_ASCII);
         this.largePod = (prefix + "/large" + POD).getBytes(StandardCharsets.US_ASCII);

@@ -36,7 +36,7 @@ public record Session(
     }
 
     Keys keys() {
-        return servers.isExternal() ? Keys.EXTERNAL : Keys.KUBERNETES;
+        return servers.isExternal() ? new Keys(servers.keyPrefix()) : Keys.KUBERNETES;
     }
 
     ClosedLoop loop(Requests requests) throws IOException {

@@ -72,9 +72,10 @@ public final class Workloads {
     private static Requests gets(Session session) {
         SplittableRandom random = new SplittableRandom(session.seed());
         int keys = session.scaled(KEYS);
+        Keys names = session.keys();
         return new Ranges(
                 () -> RangeRequest.newBuilder()
-                        .setKey(session.keys().pod(random.nextInt(keys)))
+                        .setKey(names.pod(random.nextInt(keys)))
                         .build()
                         .toByteArray(),
                 1,

@@ -61,9 +61,16 @@ class RunningStoreTest {
     }
 
     @Test
+    void leavesTheKeysOfAnotherWorkloadThatRunsBesideIt() throws Exception {
+        store.keys.add("/garboard-bench/apiserver/registry/1");
+        run(BRIEFLY + "paced", false, Guard.NONE);
+        assertThat(store.keys).containsExactly("/garboard-bench/apiserver/registry/1");
+    }
+
+    @Test
     void deletesWhatAKilledRunHasLeftBeforeItLists() throws Exception {
         for (int i = 0; i < 10_500; i++) {
-            store.keys.add("/garboard-bench/registry/" + i);
+            store.keys.add("/garboard-bench/mixed-large/registry/" + i);
         }
         run(BRIEFLY + "mixed-large", false, Guard.NONE);
         assertThat(store.keys).isEmpty();
