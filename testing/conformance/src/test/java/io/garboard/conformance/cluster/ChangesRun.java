@@ -251,6 +251,11 @@ final class ChangesRun implements AutoCloseable {
     }
 
     /** Slow lists and lagging watches may be overtaken, but not the watches that record the history. */
+    /** Keeps the history of a long run from growing, and with it every snapshot and backup. */
+    void trimHistory() {
+        compact(cluster.leader());
+    }
+
     private void compact(ServerProcess member) {
         try (EtcdClient client = member.connect()) {
             CompactionRequest compaction = CompactionRequest.newBuilder()

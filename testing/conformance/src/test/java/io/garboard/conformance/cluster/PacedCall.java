@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
 /** A call whose responses are read one at a time, so that a slow reader pushes back on the member. Used by one thread. */
 final class PacedCall<I, O> implements AutoCloseable {
 
-    /** A call that neither responds nor ends for this long hangs. */
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
+    /** A call that neither responds nor ends for this long hangs. Its member may take as long to install a snapshot. */
+    private static final Duration PATIENCE = ClusterUnderLoad.TIMEOUT;
 
     private final MethodDescriptor<I, O> method;
     private final ClientCall<I, O> call;

@@ -143,6 +143,9 @@ class RoutineMaintenanceTest {
                 for (ChangesRun.Change change : changes) {
                     long began = System.nanoTime();
                     run.apply(change);
+                    if (began - endNanos < 0) {
+                        run.trimHistory();
+                    }
                     System.out.println(change + ": "
                             + Duration.ofNanos(System.nanoTime() - began).toMillis() + " ms");
                 }
