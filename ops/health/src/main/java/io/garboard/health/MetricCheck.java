@@ -23,13 +23,9 @@ public final class MetricCheck implements Check {
             gauge("garboard_log_lacks_entries", 0, ProblemCode.WAL_DAMAGED.of("The WAL has lost entries")),
             gauge("garboard_engine_damaged_rows", 0, ProblemCode.BACKEND_DAMAGED.of("The backend has corrupt rows")),
             gauge(
-                    "garboard_engine_rebuilding",
-                    0,
-                    ProblemCode.BACKEND_DAMAGED.of("The backend was corrupt, and is not rebuilt yet")),
-            gauge(
                     "garboard_engine_replaced",
                     0,
-                    ProblemCode.BACKEND_DAMAGED.of("The backend was corrupt, and was rebuilt")),
+                    ProblemCode.BACKEND_DAMAGED.of("The backend was corrupt, and was set aside to be rebuilt")),
             gauge(
                     "garboard_encryption_unreadable_rows",
                     0,
