@@ -113,6 +113,11 @@ record Remedies(OperatorSimulation world, Terminal terminal) {
         return leader.isPresent();
     }
 
+    boolean joinIfUnlisted(Setup setup) {
+        return terminal.leaders().stream().allMatch(leader -> world.admin.idOf(setup, leader) == 0)
+                && atLeader(leader -> world.admin.join(setup, leader));
+    }
+
     /** Copies every setting in the text, which the server's parser must accept. */
     boolean set(String text, List<Setup> where) {
         String filled = text.replace("NEW-ID", Mistake.newId(world));

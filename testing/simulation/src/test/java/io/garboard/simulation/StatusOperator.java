@@ -205,8 +205,8 @@ final class StatusOperator {
             case REACH_OTHERS ->
                 remedies.startMachines()
                         || ((text.contains("firewall") || !terminal.leaders().isEmpty()) && remedies.repairNetwork());
-            case ASK_ANY_OTHERS, START_OTHER, START_RESTORED, CHANGE_IMAGES ->
-                remedies.startMachines() || remedies.repairNetwork();
+            case ASK_ANY_OTHERS -> remedies.startMachines() || remedies.repairNetwork() || remedies.joinIfUnlisted(at);
+            case START_OTHER, START_RESTORED, CHANGE_IMAGES -> remedies.startMachines() || remedies.repairNetwork();
             case BRING_BACK, PUT_BACK -> remedies.mountDisks() || remedies.startMachines();
             case DECIDE, RESTORE_NEWER ->
                 remedies.isMajorityLost()

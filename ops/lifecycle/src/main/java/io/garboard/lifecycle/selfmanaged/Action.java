@@ -11,7 +11,7 @@ public enum Action {
     ASK_OTHERS(
             "This member does not know whether the others are down, or only cut off from it: run garboard status on them first"),
     ASK_ANY_OTHERS(
-            "If the cluster has more nodes than this one, run garboard status there first, and start them or repair the network to them"),
+            "If the cluster has more nodes than this one, run garboard status there first, and start them or repair the network to them. If they serve without this node, add it with kubeadm join"),
     FIX_PEER_TLS(
             "The TLS handshake fails, so a process runs there: correct the peer CA and certificates, or stop that process if it is not a member"),
     REACH_OTHERS(
