@@ -272,8 +272,8 @@ final class UndeleteTrial {
     /** A warning excuses only an object that lacks an owner, or whose last version can have been marked for deletion. */
     private boolean mayNotStay(Name name, Set<Name> lacking) {
         return holders(name).stream().anyMatch(lacking::contains)
-                || arguments.stream().noneMatch(argument -> argument.startsWith("--to-revision")) && name.equals(root)
-                || List.of(CLAIM, POD).contains(name.type()) && isDuring;
+                || (arguments.stream().noneMatch(argument -> argument.startsWith("--to-revision")) && name.equals(root))
+                || (List.of(CLAIM, POD).contains(name.type()) && isDuring);
     }
 
     private void checkHarmless(Map<Name, JsonNode> now, List<String> wrong) {
