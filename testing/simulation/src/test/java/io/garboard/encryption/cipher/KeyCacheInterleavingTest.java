@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.garboard.core.task.Race;
-import io.garboard.encryption.keyring.Seeds;
+import io.garboard.encryption.keyring.DataKeys;
 import io.garboard.encryption.keyring.UnwrappedKeyring.Seed;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -21,7 +21,7 @@ final class KeyCacheInterleavingTest {
         /** Has room for one value. */
         final DecryptedValueCache cache = new DecryptedValueCache(1, 1, 128, ByteBuffer::allocate);
 
-        final Seed seed = Seeds.of(filled(VALUE_BYTES, 7));
+        final Seed seed = DataKeys.of(filled(VALUE_BYTES, 7));
 
         static EncryptedValue encrypted(int filler) {
             byte[] bytes = filled(ValueCipher.OVERHEAD_BYTES + VALUE_BYTES, filler);
