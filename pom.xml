@@ -52,18 +52,18 @@
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
 
     <!-- Run time. docs/dependencies.md says what each is for. -->
-    <armeria.version>1.40.0</armeria.version>
-    <netty.version>4.2.21.Final</netty.version>
-    <grpc.version>1.85.1</grpc.version>
+    <armeria.version>1.41.1</armeria.version>
+    <netty.version>4.2.22.Final</netty.version>
+    <grpc.version>1.86.0</grpc.version>
     <protobuf.version>3.25.9</protobuf.version>
     <guava.version>33.6.0-jre</guava.version>
-    <jackson.version>2.21.9</jackson.version>
+    <jackson.version>2.23.1</jackson.version>
     <micrometer.version>1.17.1</micrometer.version>
     <prometheus.version>1.7.0</prometheus.version>
     <lmdbjava.version>0.9.3</lmdbjava.version>
     <!-- The version that lmdbjava is built with. -->
     <jnr-ffi.version>2.2.18</jnr-ffi.version>
-    <sqlite-jdbc.version>3.54.1.0</sqlite-jdbc.version>
+    <sqlite-jdbc.version>3.55.0.0</sqlite-jdbc.version>
     <slf4j.version>2.0.17</slf4j.version>
     <logback.version>1.5.38</logback.version>
     <selenium.version>4.53.0</selenium.version>
@@ -76,14 +76,14 @@
     <j2objc-annotations.version>3.1</j2objc-annotations.version>
     <tink.version>1.24.0</tink.version>
     <kubernetes-client.version>27.0.1</kubernetes-client.version>
-    <spring-security.version>7.2.0</spring-security.version>
-    <nimbus-jose-jwt.version>10.10</nimbus-jose-jwt.version>
+    <spring-security.version>7.2.1</spring-security.version>
+    <nimbus-jose-jwt.version>10.11.1</nimbus-jose-jwt.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <corretto-crypto.version>2.5.0</corretto-crypto.version>
     <!-- Both jars have their library at the same path, so this machine's must come first. Packages keep one. -->
     <corretto-crypto.first>linux-x86_64</corretto-crypto.first>
     <corretto-crypto.second>linux-aarch_64</corretto-crypto.second>
-    <awssdk.version>2.59.7</awssdk.version>
+    <awssdk.version>2.61.7</awssdk.version>
 
     <!-- Tests. -->
     <junit.version>5.14.4</junit.version>
