@@ -225,6 +225,14 @@ final class TlsTest {
     }
 
     @Test
+    void aKeyOfAnotherCertificateIsNamed() throws Exception {
+        TestAuthority.writePair(OLD.issue("other", "127.0.0.1"), dir.resolve("unused"), tls.keyFile());
+        assertThatThrownBy(() -> proxy(tls).close())
+                .hasMessageContainingAll("cert.pem", "key.pem")
+                .hasCauseInstanceOf(IOException.class);
+    }
+
+    @Test
     void aSelfSignedCertificateIsMadeOnceAndGuarded() throws Exception {
         Path fixtures = dir.resolve("fixtures/client");
         TlsConfig made = SelfSigned.findOrCreate(fixtures, List.of("127.0.0.1", "localhost", "::1"), 1, Instant.now());

@@ -73,9 +73,15 @@ public final class ReloadingTls implements TlsProvider {
                     if (files.isEmpty()) {
                         return Optional.empty();
                     }
-                    TlsKeyPair pair = TlsKeyPair.of(
-                            files.get(1).privateKey(),
-                            CertificateChains.chainOfFirst(files.get(0).certificates()));
+                    TlsKeyPair pair;
+                    try {
+                        pair = TlsKeyPair.of(
+                                files.get(1).privateKey(),
+                                CertificateChains.chainOfFirst(files.get(0).certificates()));
+                    } catch (IllegalArgumentException e) {
+                        // Armeria rejects the key of another certificate, but cannot name the files.
+                        throw TlsEngine.unusableKeyPair(config, e);
+                    }
                     TlsEngine.verifyKeyPair(pair, config, listens);
                     return Optional.of(pair);
                 });

@@ -104,21 +104,25 @@ public final class TlsEngine {
                 throw new SSLException("the handshake did not finish", handshake.cause());
             }
         } catch (SSLException | RuntimeException e) {
-            Throwable cause = e;
-            while (cause.getCause() != null) {
-                cause = cause.getCause();
-            }
-            throw new IOException(
-                    "a TLS handshake with " + config.certFile() + " and " + config.keyFile() + " fails ("
-                            + cause.getMessage()
-                            + "): check that the key is that of the first certificate, and that the cipher suites fit its type",
-                    e);
+            throw unusableKeyPair(config, e);
         } finally {
             for (EmbeddedChannel end : ends) {
                 var unused = end.pipeline().close();
                 end.releaseOutbound();
             }
         }
+    }
+
+    static IOException unusableKeyPair(TlsConfig config, Exception e) {
+        Throwable cause = e;
+        while (cause.getCause() != null) {
+            cause = cause.getCause();
+        }
+        return new IOException(
+                "a TLS handshake with " + config.certFile() + " and " + config.keyFile() + " fails ("
+                        + cause.getMessage()
+                        + "): check that the key is that of the first certificate, and that the cipher suites fit its type",
+                e);
     }
 
     private static Future<?> begin(EmbeddedChannel channel, SslContextBuilder context) throws SSLException {
