@@ -5,6 +5,7 @@ import com.linecorp.armeria.common.util.DomainSocketAddress;
 import com.linecorp.armeria.server.Server;
 import com.linecorp.armeria.server.ServerBuilder;
 import com.linecorp.armeria.server.ServerPort;
+import com.linecorp.armeria.server.ServerPortBindException;
 import io.garboard.config.ListenUrl;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -80,7 +81,9 @@ public final class ListenerPorts {
             started.start().join();
         } catch (CompletionException e) {
             started.close();
-            throw new IOException("cannot listen on " + urls + ": " + e.getCause(), e.getCause());
+            // Armeria's own exception omits the system's reason.
+            Throwable cause = e.getCause() instanceof ServerPortBindException bind ? bind.getCause() : e.getCause();
+            throw new IOException("cannot listen on " + urls + ": " + cause, cause);
         }
         return started;
     }
