@@ -15,6 +15,7 @@ import java.security.KeyStore;
 import java.security.Provider;
 import java.security.ProviderException;
 import java.security.Security;
+import java.security.UnrecoverableKeyException;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
@@ -82,6 +83,10 @@ interface KeyStoreOpener {
         /** Guarded by this. */
         private @Nullable Provider provider;
 
+        // The stamps of the PINs that the token last accepted and rejected.
+        private volatile String accepted = "";
+        private volatile String rejected = "";
+
         Pkcs11Token(Path configFile, Pin pin) {
             this.configFile = configFile;
             this.pin = pin;
@@ -92,11 +97,40 @@ interface KeyStoreOpener {
             KeyStore store = KeyStore.getInstance("PKCS11", provider());
             char[] entered = pin.read();
             try {
-                store.load(null, entered);
+                String stamp = pin.stamp(entered);
+                if (stamp.equals(accepted)) {
+                    // Without the lock, so that a call that hangs blocks no other.
+                    logIn(store, entered, stamp);
+                } else {
+                    synchronized (this) {
+                        logIn(store, entered, stamp);
+                    }
+                }
             } finally {
                 Arrays.fill(entered, '\0');
             }
             return store;
+        }
+
+        private void logIn(KeyStore store, char[] entered, String stamp)
+                throws KeyServiceException, IOException, GeneralSecurityException {
+            if (stamp.equals(rejected)) {
+                throw new KeyServiceException(
+                        REFUSED,
+                        name() + " rejected the PIN, which is not tried again because that could lock the token: "
+                                + pin.file()
+                                        .map(file -> "correct " + file + ", or touch it if the PIN is right")
+                                        .orElse("the next start reads " + pin.variable() + " again"));
+            }
+            try {
+                store.load(null, entered);
+                accepted = stamp;
+            } catch (IOException e) {
+                if (e.getCause() instanceof UnrecoverableKeyException) {
+                    rejected = stamp;
+                }
+                throw e;
+            }
         }
 
         @Override

@@ -3,12 +3,14 @@ package io.garboard.encryption.pkcs11;
 import static io.garboard.spi.encryption.KeyServiceException.Kind.REFUSED;
 import static io.garboard.spi.encryption.KeyServiceException.Kind.UNAVAILABLE;
 
+import com.google.common.hash.Hashing;
 import io.garboard.config.TextFiles;
 import io.garboard.spi.encryption.KeyServiceException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Optional;
@@ -29,6 +31,12 @@ record Pin(Optional<Path> file, String variable, UnaryOperator<@Nullable String>
                             + " is empty or not set");
         }
         return pin;
+    }
+
+    /** Returns a text that changes with the PIN, and when its file is touched. It must not be logged. */
+    String stamp(char[] pin) throws IOException {
+        return Hashing.sha256().hashUnencodedChars(CharBuffer.wrap(pin))
+                + (file.isPresent() ? " " + Files.getLastModifiedTime(file.get()) : "");
     }
 
     private char[] fromVariable() {

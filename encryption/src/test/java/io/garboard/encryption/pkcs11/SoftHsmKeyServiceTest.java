@@ -1,14 +1,19 @@
 package io.garboard.encryption.pkcs11;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.garboard.spi.encryption.KeyEncryptionService;
 import io.garboard.spi.encryption.KeyEncryptionServiceProvider;
+import io.garboard.spi.encryption.KeyServiceConfig;
 import io.garboard.tck.encryption.KeyEncryptionServiceTck;
 import io.garboard.tck.encryption.KeyServiceFixture;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.security.AuthProvider;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.Provider;
@@ -19,6 +24,8 @@ import javax.crypto.KeyGenerator;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /**
  * The kit on a token of SoftHSM, which has to be installed ({@code -Dsofthsm.library}, {@code softhsm2-util} on the PATH).
@@ -49,6 +56,28 @@ final class SoftHsmKeyServiceTest extends KeyEncryptionServiceTck {
     @Override
     protected Map<String, String> badOptionValues() {
         return Map.of("keyStoreFile", "/both/are/too/many");
+    }
+
+    /** A token locks its PIN after a few wrong attempts, for every member that shares it. */
+    @Test
+    void aRejectedPinIsPresentedOnlyOnce(@TempDir Path temporary) throws Exception {
+        Assumptions.assumeTrue(Files.exists(LIBRARY), "SoftHSM is not installed: no " + LIBRARY);
+        Labels labels = new Labels(token(), temporary.resolve("pin"));
+        try (KeyEncryptionService service = provider().open(new KeyServiceConfig(labels.options(), 60_000))) {
+            ((AuthProvider) labels.provider).logout();
+            Files.writeString(labels.pinFile, "0000");
+
+            assertThatThrownBy(service::check).hasMessageContaining("rejected the PIN or");
+            assertThatThrownBy(service::check).hasMessageContaining("not tried again");
+
+            // The token's PIN may have been changed to match the file.
+            Files.setLastModifiedTime(labels.pinFile, FileTime.fromMillis(0));
+            assertThatThrownBy(service::check).hasMessageContaining("rejected the PIN or");
+            assertThatThrownBy(service::check).hasMessageContaining("not tried again");
+
+            Files.writeString(labels.pinFile, PIN);
+            assertThat(service.check().currentKeyId()).isEqualTo(labels.prefix + 1);
+        }
     }
 
     private static synchronized Path token() throws IOException, InterruptedException {
