@@ -17,6 +17,7 @@ public final class FakeKeyService implements KeyEncryptionService {
     private final Map<String, Byte> keys = new TreeMap<>(Map.of("kek-1", (byte) 0x51));
     private String current = "kek-1";
     private KeyServiceException.@Nullable Kind failing;
+    private boolean failsUnchecked;
     private int unwrapped;
     private final List<String> calls = new ArrayList<>();
 
@@ -36,6 +37,11 @@ public final class FakeKeyService implements KeyEncryptionService {
         failing = kind;
     }
 
+    /** Fails every call from now on, as a plug-in that lets an exception of its library through. */
+    public synchronized void failUnchecked() {
+        failsUnchecked = true;
+    }
+
     /** How many secrets it unwrapped. */
     public synchronized int unwrapped() {
         return unwrapped;
@@ -48,6 +54,9 @@ public final class FakeKeyService implements KeyEncryptionService {
 
     private void called(String method) throws KeyServiceException {
         calls.add(method);
+        if (failsUnchecked) {
+            throw new IllegalStateException("access denied");
+        }
         if (failing != null) {
             throw new KeyServiceException(failing, "fake key service: " + failing);
         }
