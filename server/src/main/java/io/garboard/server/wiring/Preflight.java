@@ -5,6 +5,7 @@ import io.garboard.core.member.state.MemberConfig;
 import io.garboard.core.wal.WalIdentity;
 import io.garboard.encryption.config.EncryptionConfig;
 import io.garboard.encryption.config.KeyServiceCatalog;
+import io.garboard.encryption.config.KeyServices;
 import io.garboard.proxy.ProxyConfig;
 import io.garboard.proxy.peer.PeerConfig;
 import io.garboard.proxy.tls.PeerTls;
@@ -132,7 +133,8 @@ public final class Preflight {
             return;
         }
         byte[] context = {};
-        try (KeyEncryptionService service = catalog.open(encryption.keyService())) {
+        try (KeyServices services = catalog.openAll(encryption.keyService())) {
+            KeyEncryptionService service = services.current().service();
             var unused = service.unwrap(service.wrap(new byte[32], context), context);
         } catch (KeyServiceException e) {
             throw new IOException("--encryption-config: " + e.getMessage(), e);

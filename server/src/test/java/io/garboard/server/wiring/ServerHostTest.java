@@ -9,6 +9,7 @@ import io.garboard.core.datadir.Markers;
 import io.garboard.core.datadir.Name;
 import io.garboard.core.member.bootstrap.LogBootstrap;
 import io.garboard.core.wal.FileDisk;
+import io.garboard.encryption.local.LocalKeyFile;
 import io.garboard.lifecycle.startup.DirState;
 import io.garboard.lifecycle.startup.StartFlags;
 import io.garboard.lifecycle.startup.Startup;
@@ -25,6 +26,8 @@ import java.net.ServerSocket;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -62,6 +65,7 @@ class ServerHostTest {
                 "--encryption-config=DIR/missing | --encryption-config",
                 "--encryption-config=DIR/no-key.yaml | no-kek",
                 "--encryption-config=DIR/no-service.yaml | --encryption-config",
+                "--encryption-config=DIR/bad-previous.yaml | previousKeyServices",
                 "--backup-config=DIR/missing | --backup-config",
                 "--cert-file=DIR/junk --key-file=DIR/junk | junk",
                 "--peer-cert-file=DIR/junk --peer-key-file=DIR/junk | junk",
@@ -87,6 +91,11 @@ class ServerHostTest {
         Files.writeString(
                 directory.resolve("no-service.yaml"),
                 "keyService: {provider: kmsv2, endpoint: 'unix://" + directory + "/no-socket'}");
+        new LocalKeyFile(directory.resolve("kek"), new SecureRandom(), InstantSource.system()).create();
+        Files.writeString(
+                directory.resolve("bad-previous.yaml"),
+                "keyService: {provider: local, keyFile: " + directory
+                        + "/kek}\npreviousKeyServices: [{provider: kms-v2, endpoint: no-scheme}]");
         try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getByAddress(new byte[] {127, 0, 0, 1}))) {
             String[] wrong = ("--backend=sqlite " + flags)
                     .replace("TAKEN", "http://127.0.0.1:" + taken.getLocalPort())
