@@ -14,6 +14,7 @@ import io.garboard.encryption.config.EncryptionConfig;
 import io.garboard.encryption.config.EncryptionConfigFile;
 import io.garboard.encryption.config.KeyServiceCatalog;
 import io.garboard.encryption.config.KeyServices;
+import io.garboard.encryption.keyring.Keyring;
 import io.garboard.encryption.keyring.KeyringEditor;
 import io.garboard.encryption.keyring.KeyringUnwrapper;
 import io.garboard.encryption.member.MemberEncryption;
@@ -95,11 +96,29 @@ final class EncryptionWiring implements AutoCloseable {
                         "its values are encrypted: set --encryption-config with " + String.join(" and ", neededKeys));
             }
             try (KeyServices service = catalog.openAll(config.keyService())) {
-                var unused = StateDecryption.of(
-                        state, new KeyringEditor(service, new SecureRandom(), InstantSource.system()));
+                checkEpochs(
+                        Keyring.parse(state.getKeyring().toByteArray()),
+                        new KeyringEditor(service, new SecureRandom(), InstantSource.system()));
             }
-        } catch (StartException | KeyServiceException e) {
+        } catch (StartException | KeyServiceException | Keyring.FormatException e) {
             throw new IOException(e.getMessage(), e);
+        }
+    }
+
+    /** Stops at the first failure, because each further unwrap would present a wrong PIN again. */
+    private static void checkEpochs(Keyring keyring, KeyringEditor editor) throws IOException {
+        for (Keyring.Epoch epoch : keyring.inUse()) {
+            try {
+                // No value needs an epoch that still waits for its activation.
+                if (epoch.number() <= keyring.activeEpoch()) {
+                    editor.unwrap(keyring, epoch).wipe();
+                }
+            } catch (KeyServiceException e) {
+                throw new IOException(
+                        "epoch " + epoch.number() + " of the keyring cannot be unwrapped, it needs key " + epoch.keyId()
+                                + " of key service '" + epoch.provider() + "': " + e.getMessage(),
+                        e);
+            }
         }
     }
 
