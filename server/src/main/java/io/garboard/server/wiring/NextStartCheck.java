@@ -1,5 +1,7 @@
 package io.garboard.server.wiring;
 
+import com.google.common.hash.Hashing;
+import com.google.common.io.MoreFiles;
 import io.garboard.backup.BackupConfig;
 import io.garboard.core.command.EncryptionState;
 import io.garboard.core.task.MemberThreads;
@@ -29,6 +31,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -36,11 +39,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reports the files that the member's next start would refuse, by running the start's own checks on them. The TLS files
- * in use, the cluster file and the running key service have problems of their own, and are left to those.
+ * in use, the cluster file and the files that the running key service reads for each call have problems of their own,
+ * and are left to those.
  */
 final class NextStartCheck implements Check, AutoCloseable {
     private static final long INTERVAL_MILLIS = 5_000;
     private static final String ENCRYPTION = "encryption";
+    private static final Set<String> READ_FOR_EACH_CALL = Set.of("keyFile", "keyStoreFile", "pinFile", "tokenFile");
 
     private final StartArguments arguments;
     private final ServerConfig running;
@@ -56,6 +61,9 @@ final class NextStartCheck implements Check, AutoCloseable {
     private @Nullable KeyServiceSettings nextKeyService;
     private @Nullable BackupConfig nextBackup;
 
+    /** The running key service's {@link #cachedFiles} that are known to work; null from a change until an unwrap. */
+    private @Nullable List<String> provenFiles;
+
     /** Takes the files to be valid as they are now, so call it as soon as the start has read them. */
     NextStartCheck(
             StartArguments arguments,
@@ -69,6 +77,7 @@ final class NextStartCheck implements Check, AutoCloseable {
         next = running;
         nextKeyService = runningKeyService;
         nextBackup = backup;
+        provenFiles = cachedFiles(runningKeyService);
         plugins = new FileTrial(
                 () -> List.of(
                         pluginStamps(),
@@ -179,7 +188,8 @@ final class NextStartCheck implements Check, AutoCloseable {
         return List.of(
                 pluginStamps(),
                 FileTrial.stamps(Stream.concat(Stream.ofNullable(next.encryptionConfig()), files(nextKeyService))),
-                usesRunningKeyService() ? "" : state.get().getKeyring());
+                usesRunningKeyService() ? "" : state.get().getKeyring(),
+                provenFiles == null && state.get().getKeyring().isEmpty());
     }
 
     private boolean usesRunningKeyService() {
@@ -198,9 +208,44 @@ final class NextStartCheck implements Check, AutoCloseable {
                 throw new IOException("--encryption-config: " + e.getMessage(), e);
             }
         }
+        EncryptionState now = state.get();
         if (!usesRunningKeyService()) {
-            EncryptionState now = state.get();
             EncryptionWiring.checkKeys(now, RestoredEncryption.neededKeys(now), next);
+            return;
+        }
+        List<String> files = cachedFiles(runningKeyService);
+        if (!files.equals(provenFiles)) {
+            provenFiles = null;
+            if (!now.getKeyring().isEmpty()) {
+                EncryptionWiring.checkKeys(now, RestoredEncryption.neededKeys(now), next);
+                provenFiles = files;
+            }
+        }
+    }
+
+    /** Describes the files that a running key service may have read only once, so that it would not miss them. */
+    private static List<String> cachedFiles(@Nullable KeyServiceSettings service) {
+        return service == null
+                ? List.of()
+                : Stream.concat(Stream.of(service), service.previous().stream())
+                        .flatMap(each -> each.options().entrySet().stream())
+                        .filter(option -> !READ_FOR_EACH_CALL.contains(option.getKey()))
+                        .map(option -> content(option.getKey(), option.getValue()))
+                        .toList();
+    }
+
+    /** Stays the same when a token is rotated, even if a projected volume then replaces the files beside it. */
+    private static String content(String option, String value) {
+        try {
+            Path file = Path.of(value);
+            if (!Files.isRegularFile(file) || !Files.isReadable(file) || Files.size(file) == 0) {
+                return "";
+            }
+            return option.endsWith("TokenFile")
+                    ? "a token"
+                    : MoreFiles.asByteSource(file).hash(Hashing.sha256()).toString();
+        } catch (IOException | InvalidPathException e) {
+            return "";
         }
     }
 
