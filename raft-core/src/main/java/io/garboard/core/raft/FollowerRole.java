@@ -177,7 +177,8 @@ final class FollowerRole extends Role {
         if (request.commitIndex() > core.log().lastIndex()) {
             // The leader sends no commit index beyond what this member acknowledged, so the disk has lost entries.
             core.recordLostEntries(new LogPosition(request.commitIndex(), request.term()));
-        } else {
+        } else if (core.log().lastTerm() == request.term()) {
+            // Any other log waits for an append: a WAL repair may have brought back entries that the leader replaced.
             core.log().commitTo(request.commitIndex());
         }
         core.send(new HeartbeatResponse(core.id(), request.from(), core.term(), request.readContext()));

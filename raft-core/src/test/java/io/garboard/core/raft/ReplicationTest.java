@@ -330,4 +330,30 @@ class ReplicationTest {
         member.step(new VoteRequest(2, 1, high, false, 1, 1, false));
         assertThat(member.core().term()).isEqualTo(high);
     }
+
+    /** The WAL's corrupt record is the one that replaced a deposed leader's entries, so the repair brings them back. */
+    @Test
+    void aHeartbeatDoesNotCommitReplacedEntriesThatAWalRepairBroughtBack() {
+        CoreCluster cluster = CoreCluster.ofVoters(3);
+        cluster.elect(1);
+        CoreDriver deposed = cluster.member(1);
+        cluster.cutOff(1);
+        assertThat(deposed.propose("never committed")).isEqualTo(2);
+        List<Entry> replaced = List.copyOf(deposed.log().entries(2, 2, Long.MAX_VALUE));
+        cluster.tickAll(5 * CoreCluster.ELECTION_TICKS);
+        cluster.cutOff();
+        cluster.tickAll(3);
+        CoreDriver leader = cluster.member(deposed.core().leaderId());
+        assertThat(leader.matchIndex(1)).isEqualTo(2);
+
+        long term = leader.core().term();
+        deposed.log().append(replaced);
+        deposed.log().setHardState(new HardState(term, 0, 1, new LogPosition(2, term)));
+        deposed.crash(1);
+        leader.core().reportUnreachable(1);
+        cluster.tickAll(3);
+
+        assertThat(deposed.applied).isEqualTo(leader.applied);
+        assertThat(deposed.core().lacksEntries()).isFalse();
+    }
 }
