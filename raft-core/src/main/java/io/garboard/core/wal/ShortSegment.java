@@ -47,7 +47,8 @@ public record ShortSegment(Disk disk, Path directory, WalOptions options) {
                 durable = frame.durable();
             }
         }
-        boolean hasLostOnlyZeros = content.hasRoomForFrame(end) && content.isZeroFrom(end);
+        // No frame starts with a zero.
+        boolean hasLostOnlyZeros = end < size && content.isZeroFrom(end);
         // Earlier releases let a segment grow by exactly its records.
         boolean hasGrownToFit = whole > 0 && end == size;
         return durable > whole && !hasLostOnlyZeros && !hasGrownToFit;

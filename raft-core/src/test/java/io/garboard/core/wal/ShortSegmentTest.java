@@ -28,6 +28,15 @@ class ShortSegmentTest {
         fixture.disk.overwrite(last(fixture), Arrays.copyOf(fixture.disk.contentOf(last(fixture)), size));
     }
 
+    private static int endOfRecords(WalFixture fixture) {
+        byte[] content = fixture.disk.contentOf(last(fixture));
+        int end = content.length;
+        while (content[end - 1] == 0) {
+            end--;
+        }
+        return (int) Frame.align(end);
+    }
+
     /** Returns a stopped WAL with this many fsynced appends. The second segment, of two units, begins with the 25th. */
     private static WalFixture written(int appends) throws IOException {
         WalFixture fixture = new WalFixture();
@@ -69,15 +78,23 @@ class ShortSegmentTest {
     @Test
     void aSegmentThatAnEarlierReleaseHasGrownOpens() throws IOException {
         WalFixture fixture = written(65);
-        byte[] content = fixture.disk.contentOf(last(fixture));
-        int end = content.length;
-        while (content[end - 1] == 0) {
-            end--;
-        }
-        cut(fixture, (int) Frame.align(end));
+        cut(fixture, endOfRecords(fixture));
 
         try (WriteAheadLog log = fixture.open()) {
             assertThat(log.lastIndex()).isEqualTo(65);
+        }
+    }
+
+    /** An earlier release zeroed a torn write in a grown segment, and kept the file's size. */
+    @Test
+    void aFewZerosAfterTheLastRecordAreNoCut() throws IOException {
+        for (int zeros = 1; zeros <= Frame.HEADER_BYTES; zeros++) {
+            WalFixture fixture = written(65);
+            cut(fixture, endOfRecords(fixture) + zeros);
+
+            try (WriteAheadLog log = fixture.open()) {
+                assertThat(log.lastIndex()).isEqualTo(65);
+            }
         }
     }
 
