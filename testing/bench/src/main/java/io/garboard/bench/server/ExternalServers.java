@@ -116,7 +116,7 @@ public final class ExternalServers implements Servers {
         runPrefix = PREFIX + "/" + workload;
         deleteKeys();
         if (shared) {
-            quota = new QuotaGuard(this);
+            quota = new QuotaGuard(this, null);
         }
     }
 
@@ -148,6 +148,15 @@ public final class ExternalServers implements Servers {
     @Override
     public Guard guard() {
         return quota == null ? Guard.NONE : quota;
+    }
+
+    @Override
+    public void guardWith(@Nullable String token) throws IOException {
+        QuotaGuard previous = quota;
+        if (previous != null) {
+            quota = new QuotaGuard(this, token);
+            previous.close();
+        }
     }
 
     @Override

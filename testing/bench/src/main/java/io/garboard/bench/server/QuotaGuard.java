@@ -7,6 +7,7 @@ import io.garboard.bench.wire.RpcMethod;
 import io.garboard.etcd.rpc.StatusResponse;
 import java.io.IOException;
 import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Ends a run once half of a store's quota is in use. The history of the benchmark's puts stays until somebody compacts,
@@ -25,9 +26,9 @@ final class QuotaGuard implements Guard, CallListener, AutoCloseable {
     private boolean asking;
     private int grpcStatus;
 
-    QuotaGuard(Servers servers) throws IOException {
-        status = Probe.status(servers).toByteArray();
-        client = new GrpcClient(servers.addresses(), servers.tls(), null, 1, this);
+    QuotaGuard(Servers servers, @Nullable String token) throws IOException {
+        status = Probe.ask(servers.addresses().get(0), servers.tls(), token, RpcMethod.STATUS, new byte[0]);
+        client = new GrpcClient(servers.addresses(), servers.tls(), token, 1, this);
     }
 
     @Override

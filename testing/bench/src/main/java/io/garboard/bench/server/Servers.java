@@ -46,6 +46,9 @@ public interface Servers extends AutoCloseable {
         return Guard.NONE;
     }
 
+    /** Gives the {@link #guard} the token for its requests, after authentication was enabled or disabled. */
+    default void guardWith(@Nullable String token) throws IOException {}
+
     /** Returns the members' total resource usage so far, or {@link ProcessUsage#UNKNOWN} for external servers. */
     ProcessUsage usage() throws IOException;
 

@@ -67,6 +67,7 @@ final class TokenWorkload implements Workload {
 
     private static Figures measure(Session session, Requests puts, String part, @Nullable String token)
             throws IOException {
+        session.servers().guardWith(token);
         try (ClosedLoop loop = session.loop(token, puts)) {
             loop.run(session.durationNanos() / WARM_UP_DIVISOR);
             Measurement measurement = Measurement.start(session);

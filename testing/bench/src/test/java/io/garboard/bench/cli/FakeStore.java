@@ -2,11 +2,24 @@ package io.garboard.bench.cli;
 
 import com.google.protobuf.ByteString;
 import com.linecorp.armeria.server.Server;
+import com.linecorp.armeria.server.ServiceRequestContext;
 import com.linecorp.armeria.server.grpc.GrpcService;
 import io.garboard.etcd.mvcc.KeyValue;
+import io.garboard.etcd.rpc.AuthDisableRequest;
+import io.garboard.etcd.rpc.AuthDisableResponse;
+import io.garboard.etcd.rpc.AuthEnableRequest;
+import io.garboard.etcd.rpc.AuthEnableResponse;
 import io.garboard.etcd.rpc.AuthGrpc;
+import io.garboard.etcd.rpc.AuthUserAddRequest;
+import io.garboard.etcd.rpc.AuthUserAddResponse;
+import io.garboard.etcd.rpc.AuthUserDeleteRequest;
+import io.garboard.etcd.rpc.AuthUserDeleteResponse;
+import io.garboard.etcd.rpc.AuthUserGrantRoleRequest;
+import io.garboard.etcd.rpc.AuthUserGrantRoleResponse;
 import io.garboard.etcd.rpc.AuthUserListRequest;
 import io.garboard.etcd.rpc.AuthUserListResponse;
+import io.garboard.etcd.rpc.AuthenticateRequest;
+import io.garboard.etcd.rpc.AuthenticateResponse;
 import io.garboard.etcd.rpc.CompactionRequest;
 import io.garboard.etcd.rpc.CompactionResponse;
 import io.garboard.etcd.rpc.DeleteRangeRequest;
@@ -28,6 +41,7 @@ import io.garboard.etcd.rpc.RangeResponse;
 import io.garboard.etcd.rpc.ResponseHeader;
 import io.garboard.etcd.rpc.StatusRequest;
 import io.garboard.etcd.rpc.StatusResponse;
+import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -45,6 +59,7 @@ final class FakeStore implements AutoCloseable {
     final Set<Long> leases = ConcurrentHashMap.newKeySet();
     final Set<String> users = ConcurrentHashMap.newKeySet();
     volatile boolean compacted;
+    volatile boolean needsToken;
     volatile long quotaBytes;
     volatile long bytesPerKey;
 
@@ -149,11 +164,49 @@ final class FakeStore implements AutoCloseable {
                     responses,
                     AuthUserListResponse.newBuilder().addAllUsers(users).build());
         }
+
+        @Override
+        public void userAdd(AuthUserAddRequest request, StreamObserver<AuthUserAddResponse> responses) {
+            users.add(request.getName());
+            respond(responses, AuthUserAddResponse.getDefaultInstance());
+        }
+
+        @Override
+        public void userDelete(AuthUserDeleteRequest request, StreamObserver<AuthUserDeleteResponse> responses) {
+            users.remove(request.getName());
+            respond(responses, AuthUserDeleteResponse.getDefaultInstance());
+        }
+
+        @Override
+        public void userGrantRole(AuthUserGrantRoleRequest request, StreamObserver<AuthUserGrantRoleResponse> responses) {
+            respond(responses, AuthUserGrantRoleResponse.getDefaultInstance());
+        }
+
+        @Override
+        public void authEnable(AuthEnableRequest request, StreamObserver<AuthEnableResponse> responses) {
+            needsToken = true;
+            respond(responses, AuthEnableResponse.getDefaultInstance());
+        }
+
+        @Override
+        public void authDisable(AuthDisableRequest request, StreamObserver<AuthDisableResponse> responses) {
+            needsToken = false;
+            respond(responses, AuthDisableResponse.getDefaultInstance());
+        }
+
+        @Override
+        public void authenticate(AuthenticateRequest request, StreamObserver<AuthenticateResponse> responses) {
+            respond(responses, AuthenticateResponse.newBuilder().setToken("t").build());
+        }
     }
 
     private final class Maintenance extends MaintenanceGrpc.MaintenanceImplBase {
         @Override
         public void status(StatusRequest request, StreamObserver<StatusResponse> responses) {
+            if (needsToken && !ServiceRequestContext.current().request().headers().contains("token")) {
+                responses.onError(Status.INVALID_ARGUMENT.asException());
+                return;
+            }
             respond(
                     responses,
                     StatusResponse.newBuilder()

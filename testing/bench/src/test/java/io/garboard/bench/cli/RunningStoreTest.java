@@ -138,6 +138,21 @@ class RunningStoreTest {
     }
 
     @Test
+    void watchesTheQuotaWhileAuthenticationIsEnabled() {
+        store.keys.add(POD);
+        store.quotaBytes = 20 << 20;
+        Guard fills = () -> {
+            if (store.needsToken) {
+                store.bytesPerKey = store.quotaBytes;
+            }
+        };
+        assertThatThrownBy(() -> run("--duration-ms=400 --workload=token", true, fills))
+                .hasMessageContaining("half of its quota");
+        assertThat(store.needsToken).isFalse();
+        assertThat(store.users).isEmpty();
+    }
+
+    @Test
     void staysClearOfTheQuotaThatOthersNeed() {
         store.keys.add(POD);
         store.quotaBytes = 20 << 20;
