@@ -16,6 +16,7 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.ThreadLocalRandom;
@@ -111,7 +112,7 @@ public final class TrafficMonitor {
         return nanoClock.getAsLong();
     }
 
-    /** Decides whether to sample the next request. Returns the period to count it in, or null to skip it. */
+    /** Decides whether to sample the next request. Returns the current period, or null to skip it. */
     @Nullable
     Period sample() {
         Period period = current;
@@ -130,9 +131,11 @@ public final class TrafficMonitor {
             return;
         }
         FlowKey flowKey = new FlowKey(target.operation(), target.directory(), context.caller());
-        Sum sum = period.sums.get(flowKey);
-        if (sum == null && period.sums.size() < FLOWS_MAX) {
-            sum = period.sums.computeIfAbsent(flowKey, added -> new Sum());
+        // The period in which the request was sampled may have been reported already.
+        Map<FlowKey, Sum> sums = Objects.requireNonNullElse(current, period).sums;
+        Sum sum = sums.get(flowKey);
+        if (sum == null && sums.size() < FLOWS_MAX) {
+            sum = sums.computeIfAbsent(flowKey, added -> new Sum());
         }
         if (sum != null) {
             sum.requests.add(period.sampleInterval);

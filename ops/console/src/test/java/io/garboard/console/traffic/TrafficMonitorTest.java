@@ -147,6 +147,21 @@ class TrafficMonitorTest {
     }
 
     @Test
+    void aRequestThatOutlastsItsPeriodCountsInTheNext() {
+        traffic.poll();
+        ResponseCallback<PutResponse> late = ResponseCallback.ignore().then(response -> {
+            pass(3);
+            assertThat(traffic.poll().getFlowsList()).isEmpty();
+        });
+        kv.put(by("api", ""), PutRequest.newBuilder().setKey(key("/a")).build(), late);
+        pass(2);
+        assertThat(traffic.poll().getFlowsList())
+                .singleElement()
+                .returns(1L, Flow::getRequests)
+                .returns(3_000_000L, Flow::getTotalMicros);
+    }
+
+    @Test
     void slowRequestsAreNoted() {
         traffic.poll();
         ResponseCallback<PutResponse> late = new ResponseCallback<>() {
