@@ -45,6 +45,7 @@ final class Causes {
         Set<String> voting = names(member -> member.getRole() != Role.UNREACHABLE
                 && member.getRole() != Role.LEARNER
                 && !waiting.contains(member.getName()));
+        long voters = members.stream().filter(member -> member.getRole() != Role.LEARNER).count();
         List<Finding> cutOff =
                 findings.stream().filter(finding -> isDown(finding, responding)).toList();
         Set<String> leaderless = reporters(ProblemCode.NO_QUORUM);
@@ -59,7 +60,7 @@ final class Causes {
                             .toList(),
                     leader.get() + " leads, but does not reach " + String.join(", ", sorted(leaderless))
                             + ", whose clients' requests fail");
-        } else if (!leaderless.isEmpty() && !cutOff.isEmpty() && 2 * voting.size() > members.size()) {
+        } else if (!leaderless.isEmpty() && !cutOff.isEmpty() && 2 * voting.size() > voters) {
             fold(cutOff, "There is no leader: a majority of the members runs, but they do not reach each other");
         }
         findings.replaceAll(finding -> isDown(finding, responding)

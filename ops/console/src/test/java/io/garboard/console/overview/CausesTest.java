@@ -79,6 +79,17 @@ class CausesTest {
     }
 
     @Test
+    void aLearnerDoesNotRaiseTheMajority() {
+        lacksLeader("m1");
+        lacksLeader("m2");
+        misses("m1", "m2", "TLS");
+
+        assertThat(shown(Role.FOLLOWER, Role.FOLLOWER, Role.UNREACHABLE, Role.LEARNER))
+                .singleElement()
+                .satisfies(finding -> assertThat(finding.getAdvice()).contains("certificates"));
+    }
+
+    @Test
     void onlyAMemberThatDoesNotAnswerIsToBeStarted() {
         misses("m1", "m2", "REFUSED");
         misses("m1", "m3", "REFUSED");
