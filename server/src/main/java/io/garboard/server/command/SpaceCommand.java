@@ -68,7 +68,11 @@ final class SpaceCommand implements Callable<Integer> {
             while ((space.getEstimated() || space.getCountedPercent() > 0) && !estimate) {
                 progress.left(total(space) * (100 - space.getCountedPercent()) / 100);
                 TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
+                boolean wasCounting = space.getCountedPercent() > 0;
                 space = ask(client);
+                if (wasCounting && space.getEstimated() && space.getCountedPercent() == 0) {
+                    throw new IOException("the member did not finish the count: see its log, or use --estimate");
+                }
             }
         }
         if (output.isJson()) {
