@@ -132,13 +132,38 @@ final class UndeleteRun {
     }
 
     private List<Step> planChanges() throws IOException {
-        List<Step> changes = done.changes(plan());
+        List<Step> changes = done.changes(planAgain());
         try {
             late.poll();
         } catch (IOException e) {
             output.warn("the list of other deletions is incomplete; see garboard history --deleted: " + e.getMessage());
         }
         return changes;
+    }
+
+    /** Outlasts an outage of the cluster, since this run may hold the only copy by now. */
+    private List<Step> planAgain() throws IOException {
+        String reported = "";
+        while (true) {
+            try {
+                return plan();
+            } catch (IOException e) {
+                boolean mayRetry = options.waits() || (!options.yes() && blocked(done.steps()) > 0);
+                if (!mayRetry || Thread.currentThread().isInterrupted()) {
+                    throw e;
+                }
+                String warning = "cannot check the keys: " + e.getMessage();
+                if (!options.waits()) {
+                    output.warn(warning);
+                } else if (!warning.equals(reported)) {
+                    output.warn(warning + ". This command keeps trying");
+                }
+                reported = warning;
+                if (!awaitRetry()) {
+                    throw e;
+                }
+            }
+        }
     }
 
     private void finish(List<Step> firstPlan) throws IOException {

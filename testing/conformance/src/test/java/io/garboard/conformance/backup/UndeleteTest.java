@@ -196,6 +196,13 @@ class UndeleteTest {
                         () -> !waiting.isAlive()
                                 || Files.readString(directory.resolve("out")).contains("leave it running"));
                 etcdctl.insist("compact", Long.toString(put(client, "/other", "1")));
+                etcd.stop();
+                Await.until(
+                        PATIENCE,
+                        etcd::logTail,
+                        () -> !waiting.isAlive()
+                                || Files.readString(directory.resolve("out")).contains("cannot check the keys"));
+                etcd.start();
                 etcdctl.insist("del", "/k8s/namespaces/shop");
                 Await.until(PATIENCE, etcd::logTail, () -> !waiting.isAlive());
             } finally {

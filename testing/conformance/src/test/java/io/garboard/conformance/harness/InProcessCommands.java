@@ -14,6 +14,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
 
 /**
  * Runs {@code garboard}'s commands in this JVM, which saves each a start. The server's jar has a class loader of its own, since the
@@ -35,6 +36,11 @@ final class InProcessCommands {
     }
 
     static Result run(List<String> arguments, long timeoutSeconds) throws InterruptedException {
+        return run(arguments, timeoutSeconds, thread -> {});
+    }
+
+    static Result run(List<String> arguments, long timeoutSeconds, Consumer<Thread> started)
+            throws InterruptedException {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         ByteArrayOutputStream err = new ByteArrayOutputStream();
         FutureTask<Integer> command =
@@ -50,6 +56,7 @@ final class InProcessCommands {
         thread.setContextClassLoader(SERVER);
         thread.setDaemon(true);
         thread.start();
+        started.accept(thread);
         try {
             return new Result(command.get(timeoutSeconds, TimeUnit.SECONDS), out.toString(UTF_8), err.toString(UTF_8));
         } catch (ExecutionException | TimeoutException e) {

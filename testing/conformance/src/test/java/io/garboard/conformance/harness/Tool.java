@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /** A program that works on files and ends: {@code etcdutl}, and {@code garboard} with the same commands. */
@@ -40,9 +41,9 @@ public enum Tool {
         return spawn(arguments);
     }
 
-    /** In this JVM, for a command of Garboard's that is known to ask nothing. */
-    public Result runUnattended(String... arguments) throws InterruptedException {
-        return InProcessCommands.run(List.of(arguments), TIMEOUT_SECONDS);
+    /** In this JVM, for a command of Garboard's that is known to ask nothing. {@code started} gets its thread. */
+    public Result runUnattended(List<String> arguments, Consumer<Thread> started) throws InterruptedException {
+        return InProcessCommands.run(arguments, TIMEOUT_SECONDS, started);
     }
 
     /** In a process of its own: for tests of the TLS settings, which a JVM reads only before its first handshake. */

@@ -140,21 +140,15 @@ final class UndeleteTrial {
         }
         CuttingRelay relay = new CuttingRelay(port, fault == 1 ? random.nextInt(1, 4) : 0);
         try (relay) {
-            if (arguments.contains("--wait")) {
-                unused = CompletableFuture.runAsync(
-                        () -> interrupt(relay), CompletableFuture.delayedExecutor(WAIT_SECONDS, TimeUnit.SECONDS));
-            }
-            result = Tool.GARBOARD.runUnattended(withEndpoint(relay).toArray(String[]::new));
+            result = Tool.GARBOARD.runUnattended(withEndpoint(relay), this::limitWait);
             story.add(relay.hasCut() ? "lost a response" : "ran");
         }
         atExit = api.lastOf(graph.label);
     }
 
-    private static void interrupt(CuttingRelay relay) {
-        try {
-            relay.close();
-        } catch (IOException e) {
-            throw new AssertionError(e);
+    private void limitWait(Thread command) {
+        if (arguments.contains("--wait")) {
+            CompletableFuture.delayedExecutor(WAIT_SECONDS, TimeUnit.SECONDS).execute(command::interrupt);
         }
     }
 
