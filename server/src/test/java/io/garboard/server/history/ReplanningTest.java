@@ -130,6 +130,25 @@ class ReplanningTest {
     }
 
     @Test
+    void aKeptObjectThatIsReplacedBetweenTwoPlansIsNamed() throws IOException {
+        put("configmaps/shop/settings");
+        store.put("secrets/shop/password", SEALED + "old");
+        long before = put(WEB);
+        store.delete(WEB);
+        assertBegin(undelete("ns/shop", before), "KEEP configmaps", "CREATE", "KEEP namespaces", "KEEP secrets");
+
+        store.delete("configmaps/shop/settings", "secrets/shop/password");
+        store.put("configmaps/shop/settings", Store.object("Thing", "new", "", ""));
+        store.put("secrets/shop/password", SEALED + "new");
+
+        assertThat(again())
+                .containsExactly(
+                        "KEEP configmaps/shop/settings it was created again, with another UID",
+                        "KEEP secrets/shop/password it is encrypted, and may have been created again");
+        assertThat(again()).isEmpty();
+    }
+
+    @Test
     void anUnrelatedDeletionIsOnlyReported() throws IOException {
         put("jobs/shop/running");
         put("jobs/shop/gone");

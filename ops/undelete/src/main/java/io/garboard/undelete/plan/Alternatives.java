@@ -60,8 +60,7 @@ public record Alternatives(Selection selection, PastState past, boolean byName, 
                 choices.add(new Choice(command(step.key(), past.revision()), "runs it again"));
             } else if (step.note().equals(Step.MAY_BE_REGENERATED)) {
                 choices.add(new Choice(command(step.key(), past.revision()), "if no controller has made it again"));
-            } else if (Set.of(Step.RECREATED, Step.MAY_BE_RECREATED, Step.CREATED_MEANWHILE)
-                            .contains(step.note())
+            } else if (step.keepsNewObject()
                     && !Selection.ofKey(selection.registry(), step.key())
                             .includingContents()
                             .withContents()) {

@@ -90,7 +90,8 @@ public final class Outcomes {
         return before.write() != null
                 ? step.action() != Action.KEEP || step.note().equals(Step.RECREATED)
                 : step.action() != before.action()
-                        || (step.action() == Action.BLOCKED && !step.note().equals(before.note()));
+                        || (step.action() == Action.BLOCKED && !step.note().equals(before.note()))
+                        || (step.keepsNewObject() && !before.keepsNewObject());
     }
 
     /** The user has confirmed the first plan only, so a key that it kept or wrote is not overwritten later. */

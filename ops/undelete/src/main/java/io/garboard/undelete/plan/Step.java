@@ -57,6 +57,11 @@ public record Step(
         return new Step(key, action, note, null);
     }
 
+    /** Whether another object has taken the name, or may have. */
+    boolean keepsNewObject() {
+        return note.equals(RECREATED) || note.equals(MAY_BE_RECREATED) || note.equals(CREATED_MEANWHILE);
+    }
+
     Write requireWrite() {
         return Objects.requireNonNull(write);
     }
