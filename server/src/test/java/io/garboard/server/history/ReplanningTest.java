@@ -149,6 +149,23 @@ class ReplanningTest {
     }
 
     @Test
+    void aCustomResourceInClearIsBlockedIfItsEncryptedDefinitionHasChanged() throws IOException {
+        String name = "widgets.example.com/shop/a";
+        String key = "example.com/widgets/shop/a";
+        store.put(DEFINITION, SEALED + "with v1");
+        put(key);
+        store.delete(key);
+        assertBegin(undelete(name, 0), "CREATE");
+
+        store.delete(key);
+        store.put(DEFINITION, SEALED + "without v1");
+        assertBegin(undelete(name, 0), "BLOCKED " + key + " its definition is encrypted");
+
+        overwrite = true;
+        assertBegin(undelete(name, 0), "CREATE");
+    }
+
+    @Test
     void anUnrelatedDeletionIsOnlyReported() throws IOException {
         put("jobs/shop/running");
         put("jobs/shop/gone");

@@ -3,6 +3,7 @@ package io.garboard.undelete.plan;
 import com.google.protobuf.ByteString;
 import io.garboard.core.error.EtcdError;
 import io.garboard.etcd.mvcc.KeyValue;
+import io.garboard.kubernetes.KubernetesObject;
 import io.garboard.undelete.cluster.LiveCluster;
 import io.garboard.undelete.history.PastState;
 import io.garboard.undelete.history.Spool;
@@ -11,6 +12,8 @@ import io.garboard.undelete.names.Resource;
 import io.garboard.undelete.names.Selection;
 import io.garboard.undelete.plan.Step.Action;
 import java.io.IOException;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -26,6 +29,7 @@ final class EncryptedObjects {
     private final Registry registry;
     private final PastState past;
     private final Preconditions.Plan plan;
+    private final Map<String, Boolean> encryptedDefinitions = new HashMap<>();
     /** The name of a Service that was created after the past revision; empty if there is none, null if not known yet. */
     private @Nullable String newerService;
 
@@ -63,6 +67,36 @@ final class EncryptedObjects {
                 .notes()
                 .add("it is encrypted, so check that it stays: it may lack its owner, or be marked for deletion");
         return null;
+    }
+
+    /** Blocks a custom resource in clear whose definition is encrypted, and may have lost its version. */
+    @Nullable
+    Step checkDefinition(Candidate candidate, boolean overwrite) throws IOException {
+        String resource = candidate.name().resource();
+        if (!Resource.isCustom(resource) || (overwrite && candidate.key().equals(selection.anchor()))) {
+            return null;
+        }
+        return hasEncryptedDefinition(resource) && hasChanged(candidate)
+                ? candidate.blocked("its definition is encrypted and has changed, so it may lack this version."
+                        + " Check that, then name it and give --overwrite")
+                : null;
+    }
+
+    private boolean hasEncryptedDefinition(String resource) throws IOException {
+        Boolean isEncrypted = encryptedDefinitions.get(resource);
+        if (isEncrypted == null) {
+            try {
+                KeyValue definition = cluster.get(registry.definitionKey(resource));
+                isEncrypted = definition != null && KubernetesObject.isEncrypted(definition.getValue());
+            } catch (IOException e) {
+                if (!LiveCluster.is(EtcdError.PERMISSION_DENIED, e)) {
+                    throw e;
+                }
+                isEncrypted = false; // Preconditions notes what this user may not read.
+            }
+            encryptedDefinitions.put(resource, isEncrypted);
+        }
+        return isEncrypted;
     }
 
     /** Describes the harm to other objects that {@link Preconditions} cannot rule out; empty if there is none. */

@@ -141,7 +141,7 @@ public final class Planner implements Preconditions.Plan {
         }
         Step unchecked = candidate.isEncrypted()
                 ? encryptedObjects.check(candidate, version, live != null, mayOverwrite.test(key))
-                : null;
+                : encryptedObjects.checkDefinition(candidate, mayOverwrite.test(key));
         if (unchecked != null) {
             return unchecked;
         }
