@@ -133,7 +133,7 @@ class UndeleteByKubernetesTest {
     }
 
     private static int graphs() {
-        return Integer.getInteger("graphs", 8);
+        return Integer.getInteger("graphs", 16);
     }
 
     private void run(long seed, Certificates certificates, ServerProcess store) throws Exception {
