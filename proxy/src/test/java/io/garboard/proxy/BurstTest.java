@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.common.util.concurrent.Futures;
 import com.google.common.util.concurrent.ListenableFuture;
 import com.google.protobuf.ByteString;
+import io.garboard.core.member.Eventually;
 import io.garboard.etcd.rpc.KVGrpc.KVFutureStub;
 import io.garboard.etcd.rpc.PutRequest;
 import io.garboard.etcd.rpc.PutResponse;
@@ -37,7 +38,7 @@ final class BurstTest {
             for (int i = 0; i < 100; i++) {
                 burst.add(client.put(put(500_000)));
             }
-            Eventually.isTrue("the first ones reach the member", () -> answers.size() == 7);
+            Eventually.holds("the first ones reach the member", () -> answers.size() == 7);
 
             proxy.member.kv.executor = Runnable::run;
             assertThat(client.put(put(500)).get(90, SECONDS).getHeader().getRevision())

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.garboard.config.ListenUrl;
+import io.garboard.core.member.Eventually;
 import io.garboard.core.task.HeapBudget;
 import io.garboard.etcd.rpc.KVGrpc.KVBlockingStub;
 import io.garboard.etcd.rpc.PutRequest;
@@ -83,9 +84,9 @@ final class ConnectionLimitsTest {
                 silent.get(i).configureBlocking(false);
             }
             // Event loops take connections in no order: only when all are there is the next one the newest.
-            Eventually.isTrue("as many are closed as there are too many", () -> closedByServer(silent) == 40);
+            Eventually.holds("as many are closed as there are too many", () -> closedByServer(silent) == 40);
             works(proxy);
-            Eventually.isTrue("one has made room", () -> closedByServer(silent) == 41);
+            Eventually.holds("one has made room", () -> closedByServer(silent) == 41);
         } finally {
             for (SocketChannel client : silent) {
                 client.close();
@@ -302,9 +303,9 @@ final class ConnectionLimitsTest {
                     client.message(stream, GET, true);
                 }
                 client.flush();
-                Eventually.isTrue("all of them are here", () -> metric(proxy, "grpc_server_started_total") == 200);
+                Eventually.holds("all of them are here", () -> metric(proxy, "grpc_server_started_total") == 200);
             }
-            Eventually.isTrue("all have ended", () -> metric(proxy, "grpc_server_handled_total") == 200);
+            Eventually.holds("all have ended", () -> metric(proxy, "grpc_server_handled_total") == 200);
             works(proxy);
             assertThat(proxy.member.kv.reads.get()).isBetween(4, 11);
         }
@@ -332,7 +333,7 @@ final class ConnectionLimitsTest {
                 client.message(stream, GET, true);
             }
             client.flush();
-            Eventually.isTrue("all of them are here", () -> metric(proxy, "grpc_server_started_total") == 200);
+            Eventually.holds("all of them are here", () -> metric(proxy, "grpc_server_started_total") == 200);
             // The sockets of both sides hold some megabytes.
             assertThat(proxy.member.kv.reads.get()).isBetween(4, 50);
         }
@@ -359,7 +360,7 @@ final class ConnectionLimitsTest {
                 client.message(stream, put.build().toByteArray(), true);
             }
             client.flush();
-            Eventually.isTrue("the member has all of them", () -> answers.size() == 14);
+            Eventually.holds("the member has all of them", () -> answers.size() == 14);
             answers.forEach(Runnable::run);
             Http2Headers headers = client.decode(client.readUntil(RawHttp2.HEADERS));
             while (headers.get("grpc-status") == null) {

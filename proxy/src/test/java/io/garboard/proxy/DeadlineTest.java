@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.garboard.core.error.EtcdError;
+import io.garboard.core.member.Eventually;
 import io.garboard.core.service.RequestContext;
 import io.garboard.etcd.rpc.PutRequest;
 import io.garboard.proxy.RawHttp2.Frame;
@@ -69,7 +70,7 @@ final class DeadlineTest {
             client.flush();
             Frame pong = client.readUntil(RawHttp2.PING);
             assertThat(pong.flags()).isEqualTo(RawHttp2.ACK);
-            Eventually.isTrue("the member hears of it", () -> context().isEnded());
+            Eventually.holds("the member hears of it", () -> context().isEnded());
             assertThat(context().tryPropose()).isFalse();
         }
     }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.util.concurrent.ListenableFuture;
 import com.google.protobuf.ByteString;
+import io.garboard.core.member.Eventually;
 import io.garboard.etcd.rpc.KVGrpc.KVFutureStub;
 import io.garboard.etcd.rpc.PutRequest;
 import io.garboard.etcd.rpc.PutResponse;
@@ -218,12 +219,12 @@ final class DrainTest {
                 grpc.call(1, "/etcdserverpb.Watch/Watch");
                 grpc.flush();
             }
-            Eventually.isTrue("it watches", () -> proxy.member.watch().streams.size() == 1);
+            Eventually.holds("it watches", () -> proxy.member.watch().streams.size() == 1);
             var stream = proxy.member.watch().streams.get(0);
             stream.push(WatchResponse.newBuilder()
                     .setCancelReason("x".repeat(20 << 20))
                     .build());
-            Eventually.isTrue("the response is on its way", () -> stream.waiting() == 0);
+            Eventually.holds("the response is on its way", () -> stream.waiting() == 0);
 
             assertThat(stop(proxy).get(90, SECONDS)).as("drained in time").isTrue();
         }

@@ -3,6 +3,7 @@ package io.garboard.proxy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.garboard.core.member.Eventually;
 import io.garboard.etcd.rpc.KVGrpc.KVBlockingStub;
 import io.garboard.etcd.rpc.PutRequest;
 import io.garboard.etcd.rpc.RangeRequest;
@@ -337,7 +338,7 @@ final class HostileClientTest {
             client.flush();
             assertThat(status(client)).isEqualTo("2");
         }
-        Eventually.isTrue(
+        Eventually.holds(
                 "nothing is left",
                 () -> calls("started").equals("2.0") && calls("handled").equals("2.0"));
     }

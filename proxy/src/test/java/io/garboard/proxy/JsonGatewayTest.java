@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.garboard.config.ListenUrl;
+import io.garboard.core.member.Eventually;
 import io.garboard.etcd.rpc.KVGrpc.KVBlockingStub;
 import io.garboard.etcd.rpc.PutRequest;
 import io.garboard.etcd.wire.WatchResponse;
@@ -204,7 +205,7 @@ final class JsonGatewayTest {
             put(PROXY, 0);
             assertThat(message(client)).contains("\"events\":[{\"kv\":{\"key\":\"aw==\",");
         }
-        Eventually.isTrue("the watch ends with its client", PROXY.member.watch.streams::isEmpty);
+        Eventually.holds("the watch ends with its client", PROXY.member.watch.streams::isEmpty);
     }
 
     @Test
@@ -233,7 +234,7 @@ final class JsonGatewayTest {
                 stream.push(large);
             }
             // The first ones are on the line; that more would follow shows when the client reads.
-            Eventually.isTrue("some are sent", () -> stream.waiting() < 100);
+            Eventually.holds("some are sent", () -> stream.waiting() < 100);
             put(proxy, 0);
             assertThat(stream.waiting()).isGreaterThan(50);
             for (int i = 0; i < 100; i++) {

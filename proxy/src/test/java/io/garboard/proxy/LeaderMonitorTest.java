@@ -3,6 +3,7 @@ package io.garboard.proxy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.garboard.config.ListenUrl;
+import io.garboard.core.member.Eventually;
 import io.garboard.core.service.Member;
 import io.garboard.proxy.fake.FakeMember;
 import io.garboard.proxy.metrics.MetricsRegistry;
@@ -39,7 +40,7 @@ final class LeaderMonitorTest {
             ProxyServer server = new ProxyServer(config, pausing, metrics);
             try {
                 server.start();
-                Eventually.isTrue("three checks", () -> checkedNanos.size() >= 3);
+                Eventually.holds("three checks", () -> checkedNanos.size() >= 3);
             } finally {
                 server.stop();
             }

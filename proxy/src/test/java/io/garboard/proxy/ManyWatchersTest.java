@@ -3,6 +3,7 @@ package io.garboard.proxy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.garboard.core.member.Eventually;
 import io.garboard.etcd.rpc.KVGrpc.KVBlockingStub;
 import io.garboard.etcd.rpc.PutRequest;
 import io.garboard.etcd.rpc.WatchCreateRequest;
@@ -57,7 +58,7 @@ final class ManyWatchersTest {
             awaitMessageOnAll(client, streams);
             assertThat(proxy.member.watch.streams).hasSize(streams);
         }
-        Eventually.isTrue("all streams are closed", proxy.member.watch.streams::isEmpty);
+        Eventually.holds("all streams are closed", proxy.member.watch.streams::isEmpty);
     }
 
     @Test
@@ -81,7 +82,7 @@ final class ManyWatchersTest {
                 awaitMessageOnAll(client, 10);
             }
             assertThat(proxy.server.drain(90_000)).isTrue();
-            Eventually.isTrue("all streams are closed", proxy.member.watch.streams::isEmpty);
+            Eventually.holds("all streams are closed", proxy.member.watch.streams::isEmpty);
         } finally {
             for (RawHttp2 client : clients) {
                 client.close();

@@ -8,6 +8,7 @@ import com.linecorp.armeria.common.AggregatedHttpResponse;
 import io.garboard.config.ListenUrl;
 import io.garboard.console.ConsoleService;
 import io.garboard.console.wire.ConsoleGrpc;
+import io.garboard.core.member.Eventually;
 import io.garboard.core.service.KubernetesPrefixes;
 import io.garboard.proxy.fake.FakeMember;
 import io.garboard.proxy.metrics.MetricsRegistry;
@@ -111,7 +112,7 @@ final class RunningProxy implements AutoCloseable {
     void assertNothingLeaks() {
         clients.close();
         for (String name : List.of("connections", "buffered_bytes", "reserved_bytes", "waiting_reads")) {
-            Eventually.isTrue(name + " returns to 0", () -> gauge("garboard_client_" + name) == 0);
+            Eventually.holds(name + " returns to 0", () -> gauge("garboard_client_" + name) == 0);
         }
     }
 

@@ -5,6 +5,7 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.garboard.core.member.Eventually;
 import io.garboard.etcd.rpc.KVGrpc.KVFutureStub;
 import io.garboard.etcd.rpc.PutRequest;
 import io.garboard.etcd.rpc.RangeRequest;
@@ -142,11 +143,11 @@ final class StalledClientTest {
 
     private void assertThatClosingCancelsTheList(AutoCloseable client) throws Exception {
         FakeKv kv = proxy.member.kv();
-        Eventually.isTrue("the list waits", () -> proxy.gauge("garboard_client_waiting_reads") == 1);
+        Eventually.holds("the list waits", () -> proxy.gauge("garboard_client_waiting_reads") == 1);
         assertThat(proxy.gauge("garboard_client_buffered_bytes")).isGreaterThanOrEqualTo(2 * MIB);
         assertThat(proxy.gauge("garboard_client_connections")).isEqualTo(2);
         client.close();
-        Eventually.isTrue("the list waits no longer", () -> kv.reads.get() + kv.cancelledReads.get() > 0);
+        Eventually.holds("the list waits no longer", () -> kv.reads.get() + kv.cancelledReads.get() > 0);
         assertThat(kv.reads).hasValue(0);
         ((ClientConnection) kv.context.room()).responseDequeued(2 * MIB);
     }
@@ -189,7 +190,7 @@ final class StalledClientTest {
         frozen.readUntil(RawHttp2.DATA);
 
         assertThat(other.range(LIST).get(90, SECONDS).getKvsCount()).isEqualTo(20);
-        Eventually.isTrue("its watch has ended", proxy.member.watch().streams::isEmpty);
+        Eventually.holds("its watch has ended", proxy.member.watch().streams::isEmpty);
     }
 
     /** HTTP/2 would wait until its GOAWAY is written. */
@@ -213,7 +214,7 @@ final class StalledClientTest {
                 frozen.frame(RawHttp2.WINDOW_UPDATE, 0, 0, new byte[3]);
             }
             frozen.flush();
-            Eventually.isTrue("its watch has ended", roomy.member.watch().streams::isEmpty);
+            Eventually.holds("its watch has ended", roomy.member.watch().streams::isEmpty);
         }
     }
 
@@ -226,7 +227,7 @@ final class StalledClientTest {
         frozen.flush();
         frozen.readUntil(RawHttp2.PING);
 
-        Eventually.isTrue("it has a reservation", () -> proxy.gauge("garboard_client_reserved_bytes") >= 1_000_000);
+        Eventually.holds("it has a reservation", () -> proxy.gauge("garboard_client_reserved_bytes") >= 1_000_000);
         // It has not filled its window, so it cannot pass.
         RawHttp2 waiting = connect();
         beginUpload(waiting);

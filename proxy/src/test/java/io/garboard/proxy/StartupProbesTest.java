@@ -9,6 +9,7 @@ import com.linecorp.armeria.client.WebClient;
 import com.linecorp.armeria.common.SessionProtocol;
 import com.linecorp.armeria.common.util.DomainSocketAddress;
 import io.garboard.config.ListenUrl;
+import io.garboard.core.member.Eventually;
 import io.garboard.proxy.tls.CommonName;
 import io.garboard.proxy.tls.TestAuthority;
 import io.garboard.proxy.tls.TlsConfig;
@@ -62,7 +63,7 @@ class StartupProbesTest {
         try (probes) {
             assertThat(servedName(socket)).isEqualTo("old");
             TestAuthority.writePair(authority.issue("new", "localhost"), tls.certFile(), tls.keyFile());
-            Eventually.isTrue("the new certificate is served", () -> {
+            Eventually.holds("the new certificate is served", () -> {
                 LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(500));
                 return "new".equals(servedName(socket));
             });

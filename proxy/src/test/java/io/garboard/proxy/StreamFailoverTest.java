@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import com.linecorp.armeria.client.RefusedStreamException;
 import io.garboard.core.error.EtcdError;
+import io.garboard.core.member.Eventually;
 import io.garboard.etcd.rpc.AuthGrpc.AuthStub;
 import io.garboard.etcd.rpc.AuthenticateRequest;
 import io.garboard.etcd.rpc.AuthenticateResponse;
@@ -86,7 +87,7 @@ final class StreamFailoverTest {
         Collected<WatchResponse> refused = watch(stub);
         assertSentAway(refused.end(), reason);
         assertThat(refused.waiting()).isZero();
-        Eventually.isTrue("the stream is closed", proxy.member.watch().streams::isEmpty);
+        Eventually.holds("the stream is closed", proxy.member.watch().streams::isEmpty);
 
         proxy.member.unavailability = "";
         assertThat(watch(stub).take().getCreated()).isTrue();

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.garboard.core.error.EtcdError;
+import io.garboard.core.member.Eventually;
 import io.garboard.etcd.mvcc.Event;
 import io.garboard.etcd.mvcc.KeyValue;
 import io.garboard.etcd.rpc.KVGrpc.KVBlockingStub;
@@ -63,7 +64,7 @@ final class UpstreamMemberTest {
                 answers.add(new Collected<>());
                 async.range(get("k" + i), answers.get(i));
             }
-            Eventually.isTrue("all are answered", () -> {
+            Eventually.holds("all are answered", () -> {
                 for (Runnable next = held.poll(); next != null; next = held.poll()) {
                     next.run();
                 }
@@ -121,7 +122,7 @@ final class UpstreamMemberTest {
             KVBlockingStub kv = proxy.client(KVBlockingStub.class);
             kv.put(put("k", "first"));
             first.server.stop();
-            Eventually.isTrue("the other one answers", () -> {
+            Eventually.holds("the other one answers", () -> {
                 try {
                     return kv.put(put("k", "second")).getHeader().getRevision() == 2;
                 } catch (StatusRuntimeException e) {
@@ -142,7 +143,7 @@ final class UpstreamMemberTest {
             KVBlockingStub kv = proxy.client(KVBlockingStub.class);
             kv.put(put("k", "v"));
             etcd.server.stop();
-            Eventually.isTrue("it says so in the words of etcd's client", () -> {
+            Eventually.holds("it says so in the words of etcd's client", () -> {
                 try {
                     return kv.put(put("k", "v")).hasPrevKv();
                 } catch (StatusRuntimeException e) {
@@ -189,7 +190,7 @@ final class UpstreamMemberTest {
             StreamObserver<WatchRequest> requests =
                     proxy.client(WatchStub.class).watch(silent);
             requests.onNext(create(false));
-            Eventually.isTrue("there is a stream", () -> !etcd.member.watch.streams.isEmpty());
+            Eventually.holds("there is a stream", () -> !etcd.member.watch.streams.isEmpty());
             FakeWatch.Stream stream = etcd.member.watch.streams.get(0);
             ByteString value = ByteString.copyFrom(new byte[100_000]);
             io.garboard.etcd.wire.WatchResponse response = io.garboard.etcd.wire.WatchResponse.newBuilder()
@@ -208,7 +209,7 @@ final class UpstreamMemberTest {
             }
             assertThat(stream.waiting()).as("left in the upstream").isGreaterThan(responses / 2);
             silent.take(Integer.MAX_VALUE);
-            Eventually.isTrue("all come", () -> received.get() == responses + 1);
+            Eventually.holds("all come", () -> received.get() == responses + 1);
         }
     }
 

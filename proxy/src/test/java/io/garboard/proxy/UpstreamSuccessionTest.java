@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.garboard.core.error.EtcdError;
+import io.garboard.core.member.Eventually;
 import io.garboard.core.service.CopyMark;
 import io.garboard.core.service.FenceAlarms;
 import io.garboard.etcd.rpc.AlarmMember;
@@ -68,7 +69,7 @@ final class UpstreamSuccessionTest {
         by.kv.context = null;
         Collected<PutResponse> answer = new Collected<>();
         proxy.client(KVStub.class).put(put("late"), answer);
-        Eventually.isTrue("it has been there", () -> by.kv.context != null);
+        Eventually.holds("it has been there", () -> by.kv.context != null);
         return answer;
     }
 
@@ -105,7 +106,7 @@ final class UpstreamSuccessionTest {
             old.member.kv.executor = held::add;
             Collected<RangeResponse> answer = new Collected<>();
             proxy.client(KVStub.class).range(GET, answer);
-            Eventually.isTrue("it is being read", () -> !held.isEmpty());
+            Eventually.holds("it is being read", () -> !held.isEmpty());
             old.member.kv.executor = Runnable::run;
             fence(old.member);
             takeOver(next);

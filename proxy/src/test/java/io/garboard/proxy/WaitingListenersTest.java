@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.Empty;
 import io.garboard.config.ListenUrl;
+import io.garboard.core.member.Eventually;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -66,7 +67,7 @@ final class WaitingListenersTest {
     /** As curl's over TLS. A request that the machine delays too long is taken for a gRPC client's silence. */
     @Test
     void http2Gets503() {
-        Eventually.isTrue("a 503", () -> {
+        Eventually.holds("a 503", () -> {
             try (RawHttp2 client = new RawHttp2(port)) {
                 client.get(1, "/health");
                 client.flush();

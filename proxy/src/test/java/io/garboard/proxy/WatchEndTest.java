@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.garboard.core.error.EtcdError;
+import io.garboard.core.member.Eventually;
 import io.garboard.etcd.rpc.WatchCreateRequest;
 import io.garboard.etcd.rpc.WatchGrpc.WatchStub;
 import io.garboard.etcd.rpc.WatchRequest;
@@ -53,6 +54,6 @@ final class WatchEndTest {
         Status status = end.get(90, TimeUnit.SECONDS);
         assertThat(status.getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
         assertThat(status.getDescription()).isEqualTo("etcdserver: too many requests");
-        Eventually.isTrue("the stream is closed", proxy.member.watch().streams::isEmpty);
+        Eventually.holds("the stream is closed", proxy.member.watch().streams::isEmpty);
     }
 }

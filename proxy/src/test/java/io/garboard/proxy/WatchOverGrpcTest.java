@@ -3,6 +3,7 @@ package io.garboard.proxy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.garboard.core.member.Eventually;
 import io.garboard.etcd.rpc.KVGrpc.KVBlockingStub;
 import io.garboard.etcd.rpc.PutRequest;
 import io.garboard.etcd.rpc.WatchCancelRequest;
@@ -104,7 +105,7 @@ final class WatchOverGrpcTest {
         responses.take();
         assertThat(proxy.member.watch.streams).hasSize(1);
         requests.onError(Status.CANCELLED.asException());
-        Eventually.isTrue("the stream is closed", proxy.member.watch.streams::isEmpty);
+        Eventually.holds("the stream is closed", proxy.member.watch.streams::isEmpty);
     }
 
     @Test
@@ -141,7 +142,7 @@ final class WatchOverGrpcTest {
         Status end = responses.end();
         assertThat(end.getCode()).isEqualTo(Status.Code.INTERNAL);
         assertThat(end.getDescription()).doesNotContain("hunter2");
-        Eventually.isTrue("the stream is closed", proxy.member.watch.streams::isEmpty);
+        Eventually.holds("the stream is closed", proxy.member.watch.streams::isEmpty);
     }
 
     /** A watch that has lost an event must not go on as if there had been none. */
@@ -155,7 +156,7 @@ final class WatchOverGrpcTest {
         Status end = responses.end();
         assertThat(end.getCode()).isEqualTo(Status.Code.INTERNAL);
         assertThat(end.getDescription()).doesNotContain("hunter2");
-        Eventually.isTrue("the stream is closed", proxy.member.watch.streams::isEmpty);
+        Eventually.holds("the stream is closed", proxy.member.watch.streams::isEmpty);
     }
 
     /** What the client has no room for stays in the mailbox, where the core bounds it. */
@@ -166,7 +167,7 @@ final class WatchOverGrpcTest {
             deaf.call(1, "/etcdserverpb.Watch/Watch");
             deaf.message(1, CREATE.toByteArray(), false);
             deaf.flush();
-            Eventually.isTrue("the watch is open", () -> !proxy.member.watch.streams.isEmpty());
+            Eventually.holds("the watch is open", () -> !proxy.member.watch.streams.isEmpty());
             FakeWatch.Stream stream = proxy.member.watch.streams.get(0);
             for (int i = 0; i < 100; i++) {
                 stream.push(io.garboard.etcd.wire.WatchResponse.newBuilder()
@@ -178,12 +179,12 @@ final class WatchOverGrpcTest {
             reader.take();
             put("v");
             assertThat(reader.take().getEventsCount()).isEqualTo(1);
-            Eventually.isTrue("something is on its way to the deaf", () -> stream.polled() > 0);
+            Eventually.holds("something is on its way to the deaf", () -> stream.polled() > 0);
             // The window holds 65,535 bytes: the created response and a part of the first event are on their way.
             assertThat(stream.polled()).isBetween(1L, 3L);
             assertThat(stream.waiting()).isGreaterThan(95);
         }
-        Eventually.isTrue("only the reader is left", () -> proxy.member.watch.streams.size() == 1);
+        Eventually.holds("only the reader is left", () -> proxy.member.watch.streams.size() == 1);
     }
 
     @Test

@@ -3,6 +3,7 @@ package io.garboard.core.watch;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.garboard.core.mvcc.Seeds;
 import io.garboard.etcd.rpc.ResponseHeader;
 import io.garboard.etcd.wire.WatchResponse;
 import java.util.ArrayList;

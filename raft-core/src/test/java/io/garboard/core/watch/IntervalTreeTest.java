@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.garboard.core.mvcc.KeyRange;
+import io.garboard.core.mvcc.Seeds;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableSet;

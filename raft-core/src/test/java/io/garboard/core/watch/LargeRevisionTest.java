@@ -10,6 +10,7 @@ import io.garboard.core.metrics.DurationObserver;
 import io.garboard.core.mvcc.EventHistory;
 import io.garboard.core.mvcc.MvccStore;
 import io.garboard.core.mvcc.ResponseBudget;
+import io.garboard.core.mvcc.Seeds;
 import io.garboard.core.service.WatchStream;
 import io.garboard.core.storage.BackendCommitLoop;
 import io.garboard.core.storage.BufferLimits;

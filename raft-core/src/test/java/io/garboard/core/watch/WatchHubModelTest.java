@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.garboard.core.mvcc.RevisionEvents;
+import io.garboard.core.mvcc.Seeds;
 import io.garboard.core.task.HeapBudget;
 import io.garboard.etcd.rpc.ResponseHeader;
 import io.garboard.etcd.rpc.WatchCreateRequest;
