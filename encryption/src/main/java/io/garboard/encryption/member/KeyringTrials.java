@@ -60,7 +60,8 @@ final class KeyringTrials implements AutoCloseable {
             result.setError(String.valueOf(e.getMessage()));
         } catch (RuntimeException e) {
             // The poller must survive a plug-in's failure, whose message could quote a key.
-            result.setError("the key service's client failed with " + e.getClass().getName());
+            result.setError(
+                    "the key service's client failed with " + e.getClass().getName());
         }
         synchronized (this) {
             waiting.remove();

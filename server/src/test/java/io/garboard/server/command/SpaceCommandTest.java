@@ -58,8 +58,7 @@ class SpaceCommandTest {
                 .start();
         try {
             PrintStream out = new PrintStream(printed, true, UTF_8);
-            return Commands.run(
-                    List.of("space", "--endpoints=127.0.0.1:" + member.getPort()), Map.of(), out, out);
+            return Commands.run(List.of("space", "--endpoints=127.0.0.1:" + member.getPort()), Map.of(), out, out);
         } finally {
             member.shutdownNow();
         }

@@ -45,7 +45,9 @@ final class Causes {
         Set<String> voting = names(member -> member.getRole() != Role.UNREACHABLE
                 && member.getRole() != Role.LEARNER
                 && !waiting.contains(member.getName()));
-        long voters = members.stream().filter(member -> member.getRole() != Role.LEARNER).count();
+        long voters = members.stream()
+                .filter(member -> member.getRole() != Role.LEARNER)
+                .count();
         List<Finding> cutOff =
                 findings.stream().filter(finding -> isDown(finding, responding)).toList();
         Set<String> leaderless = reporters(ProblemCode.NO_QUORUM);

@@ -178,7 +178,8 @@ final class FakeStore implements AutoCloseable {
         }
 
         @Override
-        public void userGrantRole(AuthUserGrantRoleRequest request, StreamObserver<AuthUserGrantRoleResponse> responses) {
+        public void userGrantRole(
+                AuthUserGrantRoleRequest request, StreamObserver<AuthUserGrantRoleResponse> responses) {
             respond(responses, AuthUserGrantRoleResponse.getDefaultInstance());
         }
 
@@ -203,7 +204,8 @@ final class FakeStore implements AutoCloseable {
     private final class Maintenance extends MaintenanceGrpc.MaintenanceImplBase {
         @Override
         public void status(StatusRequest request, StreamObserver<StatusResponse> responses) {
-            if (needsToken && !ServiceRequestContext.current().request().headers().contains("token")) {
+            if (needsToken
+                    && !ServiceRequestContext.current().request().headers().contains("token")) {
                 responses.onError(Status.INVALID_ARGUMENT.asException());
                 return;
             }

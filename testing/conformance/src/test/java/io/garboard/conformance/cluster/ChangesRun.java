@@ -250,12 +250,12 @@ final class ChangesRun implements AutoCloseable {
         }
     }
 
-    /** Slow lists and lagging watches may be overtaken, but not the watches that record the history. */
     /** Keeps the history of a long run from growing, and with it every snapshot and backup. */
     void trimHistory() {
         compact(cluster.leader());
     }
 
+    /** Slow lists and lagging watches may be overtaken, but not the watches that record the history. */
     private void compact(ServerProcess member) {
         try (EtcdClient client = member.connect()) {
             CompactionRequest compaction = CompactionRequest.newBuilder()
