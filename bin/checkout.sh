@@ -78,6 +78,8 @@ add_archive() {
     # instead of the code that serves requests.
     make="-XX:AOTCacheOutput=$archive.$$ -Xlog:aot*=off -Xlog:cds*=off"
     make="$make -XX:+IgnoreUnrecognizedVMOptions -XX:+UnlockDiagnosticVMOptions -XX:-AOTRecordTraining"
+    # Adapters are machine code for this CPU, and crash on another one that shares the cache (JDK-8388703).
+    make="$make -XX:-AOTAdapterCaching"
   else
     archive=$cache/classes-$version-$build_id.jsa
     use="-XX:SharedArchiveFile=$archive -Xlog:cds=off -Xlog:cds+dynamic=off"

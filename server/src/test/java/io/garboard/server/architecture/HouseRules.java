@@ -88,6 +88,7 @@ class HouseRules {
                             "KeyStoreKeyService",
                             "PluginChannel",
                             "MemberClient",
+                            "RehearsalRequests",
                             // Before the start, and the JVM's shutdown hook.
                             "WarmUp",
                             "Shutdown")
