@@ -1,6 +1,7 @@
 package io.garboard.core.node;
 
 import io.garboard.core.error.EtcdError;
+import java.util.ArrayDeque;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
@@ -8,6 +9,10 @@ import org.jspecify.annotations.Nullable;
 final class ProposalQueue {
     private final BoundedQueue<Proposal> queue;
     private final AtomicLong bytes = new AtomicLong();
+    /** The value of {@link #accepted} at each recent tick since the queue last progressed, oldest first. */
+    private final ArrayDeque<Long> acceptedByTick = new ArrayDeque<>();
+
+    private long taken;
 
     ProposalQueue(int capacity) {
         this.queue = new BoundedQueue<>(capacity);
@@ -34,9 +39,20 @@ final class ProposalQueue {
     Proposal take() {
         Proposal next = queue.take();
         if (next != null) {
+            taken++;
             bytes.addAndGet(-next.encodedSize());
         }
         return next;
+    }
+
+    void progressed() {
+        acceptedByTick.clear();
+    }
+
+    /** Counts a tick without progress. Returns how many proposals have now waited for more than {@code ticksMax}. */
+    long tickBlocked(int ticksMax) {
+        acceptedByTick.addLast(accepted());
+        return acceptedByTick.size() > ticksMax ? Math.max(0, acceptedByTick.removeFirst() - taken) : 0;
     }
 
     boolean isEmpty() {

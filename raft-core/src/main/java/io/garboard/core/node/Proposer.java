@@ -76,9 +76,6 @@ final class Proposer {
     private long vitalBytesAhead;
 
     private long ticks;
-    private long ticksVitalStuck;
-    private long ticksCommandsStuck;
-    private long ticksChangesStuck;
 
     Proposer(NodeConfig config, NodeState state, RaftCore core, TimeoutCause timeoutCause, RandomGenerator random) {
         this.config = config;
@@ -266,9 +263,9 @@ final class Proposer {
         vitalBytesAhead = backlogged ? vitalBytesAhead + gatheredBytes : 0;
         if (!backlogged) {
             gather(commands, batch.count(), batch.bytes());
-            ticksCommandsStuck = 0;
+            commands.progressed();
         }
-        ticksVitalStuck = 0;
+        vital.progressed();
         if (!gathered.isEmpty()) {
             List<Proposal> proposals = Arrays.asList(gathered.toArray(NO_PROPOSALS));
             gathered.clear();
@@ -402,22 +399,21 @@ final class Proposer {
             return timeoutCause.of(waitedNanos, nowNanos);
         });
         boolean isOpen = mayPropose(EntryType.NORMAL);
-        ticksVitalStuck = failIfStuck(isOpen && (vital.isEmpty() || hasVital()), vital, ticksVitalStuck, nowNanos);
-        ticksCommandsStuck =
-                failIfStuck(isOpen && (commands.isEmpty() || hasOrdinary()), commands, ticksCommandsStuck, nowNanos);
-        ticksChangesStuck = failIfStuck(mayPropose(EntryType.CONFIG), changes, ticksChangesStuck, nowNanos);
+        failIfStuck(isOpen && (vital.isEmpty() || hasVital()), vital, nowNanos);
+        failIfStuck(isOpen && (commands.isEmpty() || hasOrdinary()), commands, nowNanos);
+        failIfStuck(mayPropose(EntryType.CONFIG), changes, nowNanos);
     }
 
-    /** Returns for how many ticks the queue has been blocked, and fails its proposals after the request timeout. */
-    private long failIfStuck(boolean progressing, ProposalQueue queue, long ticksBefore, long nowNanos) {
+    /** Fails the proposals that have spent the request timeout in a blocked queue. */
+    private void failIfStuck(boolean progressing, ProposalQueue queue, long nowNanos) {
         if (progressing) {
-            return 0;
+            queue.progressed();
+            return;
         }
-        if (ticksBefore >= config.requestTicks()) {
-            long waitedNanos = config.requestTicks() * config.tickNanos();
-            failQueued(queue, timeoutCause.ofUnsent(waitedNanos, nowNanos));
+        long waitedNanos = config.requestTicks() * config.tickNanos();
+        for (long overdue = queue.tickBlocked(config.requestTicks()); overdue > 0; overdue--) {
+            fail(Objects.requireNonNull(queue.take()), timeoutCause.ofUnsent(waitedNanos, nowNanos));
         }
-        return ticksBefore + 1;
     }
 
     private void failQueued(ProposalQueue queue, EtcdError error) {

@@ -2,6 +2,7 @@ package io.garboard.core.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.garboard.core.error.EtcdError;
 import io.garboard.core.raft.LogPosition;
 import io.garboard.core.raft.Message;
 import io.garboard.core.raft.RaftPosition;
@@ -61,6 +62,28 @@ class FollowerNodeTest {
         member.receive(new Message.ReadIndexResponse(2, 1, 2, requests.get(1).context(), 1));
         member.settle();
         assertThat(later).isNotDone();
+    }
+
+    @Test
+    void everyWriteWaitsItsOwnTimeoutForALeader() throws IOException {
+        ScriptedNode member = new ScriptedNode(disk);
+        int timeoutTicks = NodeConfig.of(1, 1).requestTicks();
+        TextProposal early = NodeFixture.propose(member.node, "early");
+        for (int i = 0; i < timeoutTicks; i++) {
+            member.tick();
+        }
+        NodeFixture.propose(member.node, "behind the early one");
+        member.tick();
+        assertThat(early.error()).isEqualTo(EtcdError.DEADLINE_EXCEEDED);
+        NodeFixture.propose(member.node, "late");
+        for (int i = 1; i < timeoutTicks; i++) {
+            member.tick();
+        }
+        assertThat(member.node.status().pendingProposals()).isEqualTo(2);
+
+        member.receive(ScriptedNode.append(2, 2, new LogPosition(1, 1), 1));
+        member.settle();
+        assertThat(member.sent(Message.ProposeRequest.class)).hasSize(1);
     }
 
     @Test
