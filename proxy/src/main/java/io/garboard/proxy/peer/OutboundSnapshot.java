@@ -74,10 +74,6 @@ final class OutboundSnapshot implements Publisher<HttpObject>, Subscription, Sub
         return progressed;
     }
 
-    boolean isEnded() {
-        return ended;
-    }
-
     void fail(String reason) {
         if (ended) {
             return;

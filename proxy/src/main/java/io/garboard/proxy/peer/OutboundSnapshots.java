@@ -47,6 +47,8 @@ final class OutboundSnapshots {
                 Supervisor.supervised("snapshot-stall-check", () -> {
                     if (!send.takeProgress()) {
                         send.fail("no progress for " + stallMillis + " ms");
+                        // Once the whole body is sent, failing it no longer ends the exchange.
+                        connection.close();
                     }
                 }),
                 stallMillis,

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.linecorp.armeria.client.WebClient;
 import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.HttpRequestWriter;
+import io.garboard.core.peer.PeerAddress;
 import io.garboard.core.peer.SnapshotCallback;
 import io.garboard.core.peer.SnapshotFile;
 import io.garboard.core.peer.SnapshotHeader;
@@ -127,8 +128,12 @@ class PeerSnapshotsTest {
 
     /** Empty once it is delivered. */
     private CompletableFuture<String> begin() {
+        return begin(one);
+    }
+
+    private CompletableFuture<String> begin(TestPeer sender) {
         CompletableFuture<String> outcome = new CompletableFuture<>();
-        one.network.sendSnapshot(2, new Content(), new SnapshotCallback() {
+        sender.network.sendSnapshot(2, new Content(), new SnapshotCallback() {
             @Override
             public void delivered() {
                 outcome.complete("");
@@ -246,6 +251,19 @@ class PeerSnapshotsTest {
         assertThat(two.network.directory().ask(List.of(two.url()), 60_000)).isNotNull();
         receiver.pause.countDown();
         assertThat(FakePeer.next(receiver.breaks)).isNotEmpty();
+    }
+
+    @Test
+    void senderDisconnectsWhenReceiverFreezesAfterTheLastByte() throws Exception {
+        receiver.pauseAt = SIZE_BYTES;
+        try (StallingLine line = new StallingLine(two.network.listenUrls().get(0).port());
+                TestPeer three = new TestPeer(
+                        3, config -> TestPeer.withTiming(config, TestPeer.TIMING.withProbes(600_000, 20)))) {
+            three.knows(new PeerAddress(2, List.of("http://127.0.0.1:" + line.port())));
+            three.awaitActive(2);
+            assertThat(begin(three).get(60, TimeUnit.SECONDS)).contains("no progress");
+            TestPeer.await("the snapshot's connection is closed", line::hasClosedConnection);
+        }
     }
 
     /** A frozen sender keeps its connection open. Until its transfer ends, the next leader's snapshot is declined. */

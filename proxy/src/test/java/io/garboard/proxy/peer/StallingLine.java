@@ -34,6 +34,10 @@ final class StallingLine implements AutoCloseable {
         return listener.getLocalPort();
     }
 
+    boolean hasClosedConnection() {
+        return sockets.stream().anyMatch(Socket::isClosed);
+    }
+
     /** Nothing moves any more, and nobody is told. */
     synchronized void stall() {
         stalled = true;
