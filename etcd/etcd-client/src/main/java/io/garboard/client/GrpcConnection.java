@@ -18,6 +18,7 @@ import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import java.io.IOException;
 import java.net.SocketAddress;
 import java.net.UnixDomainSocketAddress;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -30,6 +31,10 @@ final class GrpcConnection implements UpstreamConnection {
     private final EventLoop loop;
     private final ManagedChannel channel;
     private final Set<GrpcCall> calls = new HashSet<>();
+    /** The calls that wait for the handshake, which reveals the stream limit. */
+    private final List<Runnable> waiting = new ArrayList<>();
+
+    private boolean holdsCalls = true;
     private volatile @Nullable Channel socket;
     private boolean ready;
     private @Nullable String closeReason;
@@ -100,7 +105,18 @@ final class GrpcConnection implements UpstreamConnection {
                 var unused =
                         loop.schedule(() -> close("the server closed the connection"), DRAIN_SECONDS, TimeUnit.SECONDS);
             }
+            if (state != ConnectivityState.CONNECTING) {
+                startWaiting();
+            }
         });
+    }
+
+    /** Also runs if the handshake fails or is abandoned, so that the waiting calls end like any other. */
+    private void startWaiting() {
+        holdsCalls = false;
+        List<Runnable> starts = List.copyOf(waiting);
+        waiting.clear();
+        starts.forEach(Runnable::run);
     }
 
     @Override
@@ -118,6 +134,17 @@ final class GrpcConnection implements UpstreamConnection {
 
     @Override
     public void call(Opening opening, UpstreamCall.Listener listener, Consumer<UpstreamCall> opened, Runnable ifFull) {
+        // The first call never waits: it makes the channel connect.
+        if (holdsCalls && !calls.isEmpty()) {
+            waiting.add(() -> {
+                if (ready && isFull()) {
+                    ifFull.run();
+                } else {
+                    call(opening, listener, opened, ifFull);
+                }
+            });
+            return;
+        }
         GrpcCall call = new GrpcCall(this, channel, opening, listener, opened);
         calls.add(call);
         call.start();
@@ -134,6 +161,7 @@ final class GrpcConnection implements UpstreamConnection {
 
     @Override
     public void endStreams(String why) {
+        startWaiting();
         for (GrpcCall call : List.copyOf(calls)) {
             if (!call.hasOneRequest()) {
                 call.fail(Status.UNAVAILABLE.withDescription(why));
@@ -152,6 +180,7 @@ final class GrpcConnection implements UpstreamConnection {
         if (closeReason == null) {
             closeReason = why;
         }
+        startWaiting();
         channel.shutdownNow();
     }
 }

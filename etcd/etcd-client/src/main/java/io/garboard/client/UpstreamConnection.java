@@ -78,8 +78,7 @@ interface UpstreamConnection {
     /**
      * Starts a call. {@code opened} receives it before the first response, but may not run if there is none.
      *
-     * @param ifFull runs instead of the call if the handshake reveals a stream limit that leaves no room for it. Only a
-     *     {@link DirectConnection} detects that.
+     * @param ifFull runs instead of the call if the handshake reveals a stream limit that leaves no room for it
      */
     void call(Opening opening, UpstreamCall.Listener listener, Consumer<UpstreamCall> opened, Runnable ifFull);
 

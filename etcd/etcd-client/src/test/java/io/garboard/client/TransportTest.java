@@ -110,6 +110,55 @@ class TransportTest {
         }
     }
 
+    /** Opens three watches while the event loop is busy, so before any handshake completes. */
+    private List<UpstreamStream> openEarly(UpstreamEndpoints target) throws Exception {
+        return loop.submit(() -> List.of(open(target, false), open(target, false), open(target, false)))
+                .get();
+    }
+
+    @Test
+    void everyEarlyCallLearnsWhyTheConnectionFailed() throws Exception {
+        first.server.shutdownNow().awaitTermination();
+        var config = new UpstreamConfig(List.of(first.url), FakeEtcd.NO_TLS, null);
+        for (UpstreamStream stream : openEarly(new UpstreamEndpoints(config, loop, transport))) {
+            assertThat(end(stream).getDescription()).startsWith("connection refused");
+            assertThat(stream.isUnseen()).isTrue();
+        }
+    }
+
+    @Test
+    void everyEarlyCallSkipsADeadEndpoint() throws Exception {
+        first.server.shutdownNow().awaitTermination();
+        List<UpstreamStream> streams = openEarly(endpoints);
+        for (int i = 0; i < streams.size(); i++) {
+            second.calls.take().answer(StringValue.of("second"));
+        }
+        for (UpstreamStream stream : streams) {
+            assertThat(next(stream)).isEqualTo("second");
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void earlyCallsCanBeEndedDuringTheHandshake(boolean closes) throws Exception {
+        try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            var config = new UpstreamConfig(
+                    List.of(first.url.withPort(silent.getLocalPort())), FakeEtcd.NO_TLS, null, Duration.ofHours(1));
+            UpstreamEndpoints target = new UpstreamEndpoints(config, loop, transport);
+            List<UpstreamStream> streams = openEarly(target);
+            if (closes) {
+                target.abandonAll("ended");
+            } else {
+                target.endStreams("ended");
+            }
+            for (UpstreamStream stream : streams) {
+                assertThat(end(stream).getDescription()).isEqualTo("ended");
+                assertThat(stream.isUnseen()).isEqualTo(closes);
+            }
+            target.close();
+        }
+    }
+
     @Test
     void aCallThatMayHaveBeenAppliedIsNotRepeated() throws Exception {
         UpstreamStream stream = open(endpoints, true);

@@ -11,21 +11,23 @@ import io.netty.channel.nio.NioIoHandler;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
-@Timeout(120)
-class DirectConnectionTest {
+@Timeout(60)
+class StreamLimitTest {
 
-    @Test
-    void watchesThatStartBeforeTheStreamLimitIsKnownGetAnotherConnection() throws Exception {
+    @ParameterizedTest
+    @EnumSource
+    void watchesThatStartBeforeTheStreamLimitIsKnownGetAnotherConnection(Transport transport) throws Exception {
         EventLoopGroup loop = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
         try (FakeEtcd etcd = new FakeEtcd(2);
                 FakeEtcd other = new FakeEtcd(2)) {
             UpstreamEndpoints endpoints = new UpstreamEndpoints(
                     new UpstreamConfig(List.of(etcd.url, other.url), FakeEtcd.NO_TLS, null, Duration.ofHours(1)),
                     loop,
-                    Transport.DIRECT);
+                    transport);
             var method = EtcdMethod.descriptor("test/Call", MethodDescriptor.MethodType.BIDI_STREAMING);
             List<String> tokens = List.of("a", "b", "c", "d", "e");
 
