@@ -64,11 +64,17 @@ record UpstreamReencryption(KvService upstream, SharedStateKey shared, UpstreamR
             return advance(old, step, rewritten.size(), puts);
         } catch (RefusedException e) {
             // Only the upstream knows its --max-request-bytes.
-            if (e.error() != EtcdError.REQUEST_TOO_LARGE) {
+            if (!isTooLarge(e)) {
                 throw e;
             }
             return writeSingly(old, step, rewritten);
         }
+    }
+
+    /** Far above the limit, gRPC refuses a request before etcd sees it. Only the text tells that from overload. */
+    private static boolean isTooLarge(RefusedException refusal) {
+        return refusal.error() == EtcdError.REQUEST_TOO_LARGE
+                || String.valueOf(refusal.getMessage()).contains("received message larger than max");
     }
 
     /** A value that is too large even alone counts as unreadable: that reports it, and keeps its data key. */
@@ -84,7 +90,7 @@ record UpstreamReencryption(KvService upstream, SharedStateKey shared, UpstreamR
                 var unused = Responses.<TxnResponse>await(
                         TIMEOUT_SECONDS, callback -> upstream.txn(RequestContext.INTERNAL, txn, callback));
             } catch (RefusedException e) {
-                if (e.error() != EtcdError.REQUEST_TOO_LARGE) {
+                if (!isTooLarge(e)) {
                     throw e;
                 }
                 skipped++;
