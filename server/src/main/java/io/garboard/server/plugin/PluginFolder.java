@@ -55,7 +55,7 @@ final class PluginFolder {
         }
         List<Found<T>> found = new ArrayList<>();
         for (Path entry : list(folder)) {
-            if (Files.isDirectory(entry)) {
+            if (Files.isDirectory(entry) && !belongsToVolume(entry)) {
                 List<Path> jars =
                         list(entry).stream().filter(PluginFolder::isJar).toList();
                 if (!jars.isEmpty()) {
@@ -66,6 +66,12 @@ final class PluginFolder {
             }
         }
         return found;
+    }
+
+    /** The kubelet keeps a volume's files in {@code ..NAME} and links to them. Only root can list lost+found. */
+    private static boolean belongsToVolume(Path directory) {
+        String name = String.valueOf(directory.getFileName());
+        return name.startsWith("..") || name.equals("lost+found");
     }
 
     private static boolean isJar(Path file) {

@@ -90,6 +90,20 @@ class BackendCatalogTest {
     }
 
     @Test
+    void aVolumesOwnDirectoriesAreNoPlugIns() throws Exception {
+        // As the kubelet lays out a ConfigMap or a Secret.
+        Path plugins = directory.resolve("plugins");
+        Path version = Files.createDirectories(plugins.resolve("..2027_01_03"));
+        pluginJar(version.resolve("third.jar"), "third");
+        Files.createSymbolicLink(plugins.resolve("..data"), version.getFileName());
+        Files.createSymbolicLink(plugins.resolve("third.jar"), Path.of("..data/third.jar"));
+        // Only root can list this one, so a jar stands for the error.
+        jar(Files.createDirectory(plugins.resolve("lost+found")).resolve("x.jar"), Map.of());
+
+        assertThat(BackendCatalog.load(plugins).names()).contains("third");
+    }
+
+    @Test
     void twoOfOneNameAreRefused() throws Exception {
         Path plugins = Files.createDirectory(directory.resolve("plugins"));
         pluginJar(plugins.resolve("mine.jar"), "lmdb");
