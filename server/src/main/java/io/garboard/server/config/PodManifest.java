@@ -31,6 +31,7 @@ public record PodManifest(
         NavigableMap<String, String> mounts) {
 
     private static final Pattern QUANTITY = Pattern.compile("(\\d+(?:\\.\\d+)?(?:[eE]\\d{1,2})?)(?:([kKMGTP])(i?))?");
+    private static final Pattern FILE_OPTION = Pattern.compile("(pub-key=|priv-key=|@file=)([^,]+)");
     private static final Pattern VARIABLE = Pattern.compile("\\$\\((\\w+)\\)");
 
     public static PodManifest read(Path file) throws IOException {
@@ -107,7 +108,14 @@ public record PodManifest(
         return mounts;
     }
 
+    /** Translates a path, or the files that a value of {@code --auth-token} or {@code --backend-option} names. */
     private static String onNode(String value, NavigableMap<String, String> mounts) {
+        return FILE_OPTION
+                .matcher(pathOnNode(value, mounts))
+                .replaceAll(option -> "$1" + Matcher.quoteReplacement(pathOnNode(option.group(2), mounts)));
+    }
+
+    private static String pathOnNode(String value, NavigableMap<String, String> mounts) {
         // In descending order, the longest matching mount path comes first.
         return mounts.descendingMap().entrySet().stream()
                 .filter(mount -> (value + "/").startsWith(mount.getKey() + "/"))

@@ -61,10 +61,13 @@ public final class FlagValues {
         return ((List<?>) value(name)).stream().map(String.class::cast).toList();
     }
 
-    /** Returns a copy with {@code mapping} applied to the value of each explicitly set {@code STRING} flag. */
+    /** Returns a copy with {@code mapping} applied to each explicitly set {@code STRING} flag and backend option. */
     public FlagValues mapTexts(UnaryOperator<String> mapping) {
         Map<String, Object> mapped = new HashMap<>(values);
         mapped.replaceAll((name, value) -> value instanceof String text ? mapping.apply(text) : value);
+        mapped.computeIfPresent(
+                "backend-option",
+                (name, items) -> strings(name).stream().map(mapping).toList());
         return new FlagValues(mapped);
     }
 

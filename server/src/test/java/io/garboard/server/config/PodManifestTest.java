@@ -78,4 +78,30 @@ class PodManifestTest {
         assertThatThrownBy(() -> read(MANIFEST.replace("/usr/local/bin/etcd", "/bin/sh")))
                 .hasMessageContaining("--config-file");
     }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "args: ['--auth-token=jwt,priv-key=/pod/secret,sign-method=HS256', '--backend-option=a@file=/pod/secret']",
+                "env: [{name: GARBOARD_BACKEND_OPTION, value: 'a@file=/pod/secret'}]",
+                "args: [--config-file=/pod/config.yaml]"
+            })
+    void filesInsideOptionsAreThoseOfTheNode(String settings) throws Exception {
+        String secret = "s".repeat(32);
+        Files.writeString(directory.resolve("secret"), secret);
+        Files.writeString(directory.resolve("config.yaml"), """
+                auth-token: jwt,sign-method=HS256,priv-key=/pod/secret
+                backend-option: [a@file=/pod/secret]
+                """);
+        PodManifest manifest = read("""
+                spec:
+                  containers:
+                  - name: etcd
+                    %s
+                    volumeMounts: [{name: files, mountPath: /pod}]
+                  volumes: [{name: files, hostPath: {path: '%s'}}]
+                """.formatted(settings, directory));
+
+        assertThat(manifest.config().core().backendOptions().plain()).containsEntry("a", secret);
+    }
 }
