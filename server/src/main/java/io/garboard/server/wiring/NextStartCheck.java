@@ -168,11 +168,12 @@ final class NextStartCheck implements Check, AutoCloseable {
         if (folder == null) {
             return List.of();
         }
-        try (Stream<Path> files = Files.walk(folder, 2, FileVisitOption.FOLLOW_LINKS)) {
-            return FileTrial.stamps(files.sorted());
-        } catch (IOException | UncheckedIOException e) {
-            return List.of(folder + " unreadable");
-        }
+        return FileTrial.stamps(withEntries(folder).flatMap(NextStartCheck::withEntries).distinct().sorted());
+    }
+
+    /** A directory that cannot be listed, such as lost+found, has no entries here, and so hides no change beside it. */
+    private static Stream<Path> withEntries(Path path) {
+        return Stream.concat(Stream.of(path), Stream.ofNullable(path.toFile().list()).flatMap(Stream::of).map(path::resolve));
     }
 
     private void checkPlugins() throws ConfigException {
