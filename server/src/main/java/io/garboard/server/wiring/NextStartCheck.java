@@ -23,7 +23,6 @@ import io.garboard.server.plugin.BackendCatalog;
 import io.garboard.spi.encryption.KeyServiceException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.file.FileVisitOption;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
@@ -168,12 +167,19 @@ final class NextStartCheck implements Check, AutoCloseable {
         if (folder == null) {
             return List.of();
         }
-        return FileTrial.stamps(withEntries(folder).flatMap(NextStartCheck::withEntries).distinct().sorted());
+        return FileTrial.stamps(withEntries(folder)
+                .flatMap(NextStartCheck::withEntries)
+                .distinct()
+                .sorted());
     }
 
     /** A directory that cannot be listed, such as lost+found, has no entries here, and so hides no change beside it. */
     private static Stream<Path> withEntries(Path path) {
-        return Stream.concat(Stream.of(path), Stream.ofNullable(path.toFile().list()).flatMap(Stream::of).map(path::resolve));
+        try (Stream<Path> entries = Files.list(path)) {
+            return Stream.concat(Stream.of(path), entries.toList().stream());
+        } catch (IOException | UncheckedIOException e) {
+            return Stream.of(path);
+        }
     }
 
     private void checkPlugins() throws ConfigException {

@@ -125,6 +125,15 @@ class NextStartCheckTest {
     }
 
     @Test
+    void aFileNameThatTheLocaleCannotDecodeIsNoProblem() throws Exception {
+        Process touch = new ProcessBuilder("sh", "-c", "touch \"$(printf 'Lizenz-\\303\\274.txt')\"")
+                .directory(file("plugins").toFile())
+                .start();
+        assertThat(touch.waitFor()).isZero();
+        assertThat(settledProblems()).isEmpty();
+    }
+
+    @Test
     void aFileThatIsBeingReplacedIsNotJudged() throws Exception {
         String whole = Files.readString(file("encryption.yaml"));
         for (int length : List.of(0, 5, 20, whole.length())) {
