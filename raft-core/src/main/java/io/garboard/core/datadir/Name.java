@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The fixed file and directory names in a data directory. The names are part of the data format: add new ones, but
- * never change one. A name that ends with a dash is a prefix. ADR 0044 explains each.
+ * never change one. A name that ends with a dash is a prefix. The manual explains each.
  */
 public enum Name {
     MEMBER(null, "member"),

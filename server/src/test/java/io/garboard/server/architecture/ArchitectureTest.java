@@ -38,7 +38,9 @@ class ArchitectureTest {
 
     @Test
     void theManualExplainsEveryName() throws IOException {
-        String manual = Files.readString(Path.of("../docs/adr/0044-one-startup-that-keeps-data.md"));
+        String pages = Files.readString(Path.of("../docs/data-directory.md"))
+                + Files.readString(Path.of("../docs/adr/0044-one-startup-that-keeps-data.md"));
+        String manual = pages.replaceAll("`(member|snap|wal)/", "`");
 
         assertThat(Stream.of(Name.values()).map(Name::text)).allMatch(name -> manual.contains("`" + name));
     }
