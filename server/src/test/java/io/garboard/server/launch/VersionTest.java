@@ -28,6 +28,9 @@ class VersionTest {
         // Helm would not match a pre-release to a parent chart's version range.
         assertThat(Files.readAllLines(Path.of("../deploy/chart/Chart.yaml")))
                 .contains("version: " + version.replace("-SNAPSHOT", ""));
+        assertThat(Path.of("../examples/kubernetes/kubeadm.yaml"))
+                .content()
+                .contains("imageTag: " + version.replace("-SNAPSHOT", "") + "-kubeadm");
         for (String example : List.of("backend-memory", "backend-rocksdb")) {
             assertThat(Path.of("../examples", example, "pom.xml"))
                     .content()

@@ -41,7 +41,7 @@ public final class ExternalServers implements Servers {
     private static final ByteString OWN_TO = ByteString.copyFromUtf8(PREFIX + "0");
     private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
 
-    /** The keys that releases before 0.4 leave. A Kubernetes cluster with such Pods has other keys too. */
+    /** The keys that releases before 0.5 leave. A Kubernetes cluster with such Pods has other keys too. */
     private static final Pattern OLD_KEY = Pattern.compile("(?:/large)?/registry/pods/namespace-(\\d\\d)/pod-(\\d{7})");
 
     private static final int OLD_NAMESPACES = 50;
