@@ -256,7 +256,8 @@ class PeerSnapshotsTest {
     @Test
     void senderDisconnectsWhenReceiverFreezesAfterTheLastByte() throws Exception {
         receiver.pauseAt = SIZE_BYTES;
-        try (StallingLine line = new StallingLine(two.network.listenUrls().get(0).port());
+        try (StallingLine line =
+                        new StallingLine(two.network.listenUrls().get(0).port());
                 TestPeer three = new TestPeer(
                         3, config -> TestPeer.withTiming(config, TestPeer.TIMING.withProbes(600_000, 20)))) {
             three.knows(new PeerAddress(2, List.of("http://127.0.0.1:" + line.port())));

@@ -7,6 +7,9 @@ import com.google.protobuf.ByteString;
 import io.garboard.client.UpstreamConfig;
 import io.garboard.client.UpstreamMember;
 import io.garboard.config.ListenUrl;
+import io.garboard.core.command.EncryptionState;
+import io.garboard.core.command.RewriteRows;
+import io.garboard.core.command.RewrittenRow;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.service.Responses;
 import io.garboard.core.task.MemberThreads;
@@ -16,9 +19,6 @@ import io.garboard.etcd.rpc.RequestOp;
 import io.garboard.etcd.rpc.TxnRequest;
 import io.garboard.etcd.rpc.TxnResponse;
 import io.garboard.etcdproxy.takeover.UpstreamSuccession;
-import io.garboard.core.command.EncryptionState;
-import io.garboard.core.command.RewriteRows;
-import io.garboard.core.command.RewrittenRow;
 import io.grpc.Server;
 import io.grpc.Status;
 import io.grpc.netty.NettyServerBuilder;
@@ -105,7 +105,8 @@ class UpstreamReencryptionTest {
                                 written.add(put.getRequestPut().getKey().toStringUtf8());
                             }
                         }
-                        response.onNext(TxnResponse.newBuilder().setSucceeded(true).build());
+                        response.onNext(
+                                TxnResponse.newBuilder().setSucceeded(true).build());
                         response.onCompleted();
                     }
                 })
