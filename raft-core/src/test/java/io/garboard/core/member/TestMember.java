@@ -68,6 +68,7 @@ final class TestMember {
     long catchUpEntries = 5_000;
     long quotaBytes = -1;
     SpaceConfig space = SpaceConfig.DEFAULT;
+    AutoCompaction compaction = AutoCompaction.off();
     CommandFormat commands = CommandFormat.CURRENT;
     /** How far its clock is ahead of the machine's. */
     final AtomicLong skippedNanos = new AtomicLong();
@@ -111,7 +112,7 @@ final class TestMember {
                 config,
                 environment,
                 TestStorage.open(dir(), backends.on(environment.disk())),
-                AutoCompaction.off(),
+                compaction,
                 MemberObservers.NONE,
                 (reason, cause) -> {
                     throw new AssertionError(reason, cause);

@@ -179,11 +179,9 @@ public final class PeriodicTasks {
     }
 
     private void compact() {
-        if (!proposals.node().leadership().isLeader()) {
-            return;
-        }
+        // A follower samples too, as in etcd, so that an election does not restart the retention period.
         long revision = compaction.tick(scheduler.nanoTime(), store.currentRevision());
-        if (revision == AutoCompaction.NONE) {
+        if (revision == AutoCompaction.NONE || !proposals.node().leadership().isLeader()) {
             return;
         }
         CompactionRequest request =
