@@ -105,6 +105,8 @@ final class OldLogFiles extends RollingPolicyBase {
             failedAtBytes = 0;
         } catch (IOException e) {
             failedAtBytes = new File(getActiveFileName()).length();
+            // Logback only records the exception.
+            log.atWarn().addKeyValue("error", e).log("failed to rotate the log file, which keeps growing");
             throw new RolloverFailure("failed to rotate log file " + getActiveFileName(), e);
         }
         ProcessThreads.shared().execute(this::tidy);

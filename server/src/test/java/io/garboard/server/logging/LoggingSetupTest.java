@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import ch.qos.logback.classic.AsyncAppender;
 import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.LoggingEvent;
+import ch.qos.logback.core.AppenderBase;
 import io.garboard.server.config.ConfigException;
 import io.garboard.server.config.LoggingConfig;
 import io.netty.channel.socket.ChannelOutputShutdownException;
@@ -16,7 +18,9 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -134,6 +138,31 @@ class LoggingSetupTest {
             }
         }
         assertThat(lines).isEqualTo(700);
+    }
+
+    @Test
+    void aFailedRotationIsLogged() throws Exception {
+        // With the time in it, the name is too long.
+        Path file = Files.writeString(directory.resolve("r".repeat(240) + ".log"), "\n".repeat(1 << 20));
+        LoggingSetup.start(new LoggingConfig(
+                "info",
+                LoggingConfig.Format.JSON,
+                List.of(file.toString()),
+                false,
+                new LoggingConfig.Rotation(1, 0, 0, false, false)));
+        CompletableFuture<String> warning = new CompletableFuture<>();
+        AppenderBase<ILoggingEvent> listener = new AppenderBase<>() {
+            @Override
+            protected void append(ILoggingEvent event) {
+                warning.complete(event.getMessage());
+            }
+        };
+        listener.start();
+        ((ch.qos.logback.classic.Logger) LoggerFactory.getLogger(OldLogFiles.class)).addAppender(listener);
+
+        logger().info("beyond the limit");
+
+        assertThat(warning).succeedsWithin(Duration.ofMinutes(1)).asString().contains("failed to rotate");
     }
 
     private static void isPrivate(Path file) throws IOException {
