@@ -62,7 +62,7 @@ final class Causes {
                             .toList(),
                     leader.get() + " leads, but does not reach " + String.join(", ", sorted(leaderless))
                             + ", whose clients' requests fail");
-        } else if (!leaderless.isEmpty() && !cutOff.isEmpty() && 2 * voting.size() > voters) {
+        } else if (!leaderless.isEmpty() && !cutOff.isEmpty() && 2L * voting.size() > voters) {
             fold(cutOff, "There is no leader: a majority of the members runs, but they do not reach each other");
         }
         findings.replaceAll(finding -> isDown(finding, responding)
