@@ -33,6 +33,7 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -77,7 +78,7 @@ public final class RehearsalRequests {
             CompactionRequest.Builder compaction =
                     CompactionRequest.newBuilder().setPhysical(true);
             for (Future<Long> revision : revisions) {
-                compaction.setRevision(Futures.getChecked(revision, IOException.class));
+                compaction.setRevision(Objects.requireNonNull(Futures.getChecked(revision, IOException.class)));
             }
             requests.call(KVGrpc.getCompactMethod(), compaction.build());
         } finally {
