@@ -12,6 +12,7 @@ import io.grpc.stub.StreamObserver;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Map;
@@ -52,7 +53,7 @@ class SpaceCommandTest {
                 call.onCompleted();
             }
         };
-        Server member = NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", 0))
+        Server member = NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
                 .addService(console)
                 .build()
                 .start();
