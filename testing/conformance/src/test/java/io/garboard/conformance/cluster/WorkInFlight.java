@@ -2,6 +2,7 @@ package io.garboard.conformance.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
 import io.garboard.conformance.harness.Await;
 import io.garboard.conformance.harness.EtcdClient;
@@ -55,7 +56,6 @@ final class WorkInFlight implements AutoCloseable {
     private final AtomicReference<Throwable> failure = new AtomicReference<>();
     private volatile long generation;
     private volatile @Nullable ServerProcess frozen;
-    private volatile boolean stopped;
 
     private interface Round {
         void run(Client client, EtcdClient connection) throws Exception;
@@ -267,9 +267,11 @@ final class WorkInFlight implements AutoCloseable {
 
     /** Ends the work, and returns how much was done. */
     String finish() throws InterruptedException {
-        stopped = true;
+        // The first client writes the events that a watch needs to finish its round, so it stops last.
+        clients.stream().skip(1).forEach(client -> client.stopped = true);
         Map<String, Integer> rounds = new TreeMap<>();
-        for (Client client : clients) {
+        for (Client client : Lists.reverse(clients)) {
+            client.stopped = true;
             client.thread.join();
             rounds.merge(client.name, client.rounds.get(), Integer::sum);
         }
@@ -280,8 +282,10 @@ final class WorkInFlight implements AutoCloseable {
 
     @Override
     public void close() {
-        stopped = true;
-        clients.forEach(client -> client.thread.interrupt());
+        for (Client client : clients) {
+            client.stopped = true;
+            client.thread.interrupt();
+        }
     }
 
     private void guarded(String name, Insist.Scene work) {
@@ -298,6 +302,7 @@ final class WorkInFlight implements AutoCloseable {
         final Thread thread;
         final AtomicInteger rounds = new AtomicInteger();
         volatile @Nullable Status trouble;
+        volatile boolean stopped;
         ServerProcess member;
 
         Client(String name, SplittableRandom random, Round round) {
