@@ -50,6 +50,8 @@ final class OldLogFiles extends RollingPolicyBase {
     /** The file size at which rotation last failed. Added to the size limit, to avoid a retry for every record. */
     private long failedAtBytes;
 
+    private boolean hasWarned;
+
     /**
      * Creates the policy without doing any I/O.
      *
@@ -103,10 +105,14 @@ final class OldLogFiles extends RollingPolicyBase {
             replace(Path.of(getActiveFileName()));
             LoggingSetup.createPrivate(Path.of(getActiveFileName()));
             failedAtBytes = 0;
+            hasWarned = false;
         } catch (IOException e) {
             failedAtBytes = new File(getActiveFileName()).length();
-            // Logback only records the exception.
-            log.atWarn().addKeyValue("error", e).log("failed to rotate the log file, which keeps growing");
+            // Logback only records the exception. The warning can trigger the next attempt, so it is not repeated.
+            if (!hasWarned) {
+                hasWarned = true;
+                log.atWarn().addKeyValue("error", e).log("failed to rotate the log file, which keeps growing");
+            }
             throw new RolloverFailure("failed to rotate log file " + getActiveFileName(), e);
         }
         ProcessThreads.shared().execute(this::tidy);
