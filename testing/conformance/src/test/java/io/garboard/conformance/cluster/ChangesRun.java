@@ -250,7 +250,7 @@ final class ChangesRun implements AutoCloseable {
         }
     }
 
-    /** Keeps the history of a long run from growing, and with it every snapshot and backup. */
+    /** Keeps the history of a long or slow run from growing, and with it every snapshot and backup. */
     void trimHistory() {
         compact(cluster.leader());
     }

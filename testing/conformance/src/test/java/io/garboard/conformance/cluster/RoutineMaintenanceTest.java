@@ -122,7 +122,13 @@ class RoutineMaintenanceTest {
                 status[0] = Tool.GARBOARD
                         .run("status", "--endpoints=" + cluster.endpoints())
                         .out();
-                return status[0].contains("No problems");
+                List<String> problems = status[0]
+                        .lines()
+                        .filter(line -> line.matches("[A-Z]+ [a-z_]+, .*"))
+                        .toList();
+                // Each member has a plain URL for the test's own clients.
+                return problems.size() == MEMBERS.size()
+                        && problems.stream().allMatch(line -> line.startsWith("WARNING client_port_open,"));
             });
         }
     }
@@ -143,9 +149,7 @@ class RoutineMaintenanceTest {
                 for (ChangesRun.Change change : changes) {
                     long began = System.nanoTime();
                     run.apply(change);
-                    if (began - endNanos < 0) {
-                        run.trimHistory();
-                    }
+                    run.trimHistory();
                     System.out.println(change + ": "
                             + Duration.ofNanos(System.nanoTime() - began).toMillis() + " ms");
                 }
