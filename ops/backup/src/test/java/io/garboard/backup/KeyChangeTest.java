@@ -168,7 +168,7 @@ class KeyChangeTest {
         assertThat(writer.read(writer.plan(NEWEST))).isEqualTo(writer.member.lines);
     }
 
-    /** Follows the row of "Restore errors" about a lost link. */
+    /** Follows the recipe for a lost link in "Lineages and timelines". */
     @Test
     void theManualsHandmadeLinkWorksInAnEncryptedStore() throws Exception {
         SteppedWriter writer = new SteppedWriter(directory, open(true));
@@ -182,8 +182,8 @@ class KeyChangeTest {
         assertThatThrownBy(() -> NEWEST.plan(Catalog.read(writer.store).find(writer.timeline())))
                 .hasMessageContainingAll(orphan.name(), "or the link");
 
-        Matcher recipe = Pattern.compile("If only the link is lost.*`(TIME_tl-ID_[^`]*\\.aes)`.*")
-                .matcher(Files.readString(Path.of("../../docs/backup-repair.md")));
+        Matcher recipe = Pattern.compile("If only the link is lost.*`(TIME_tl-ID_[^`]*\\.aes)`.*\n.*")
+                .matcher(Files.readString(Path.of("../../docs/backup-restore.md")));
         assertThat(recipe.find())
                 .as("the manual gives the name for an encrypted store")
                 .isTrue();
