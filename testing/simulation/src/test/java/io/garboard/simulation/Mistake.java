@@ -347,6 +347,28 @@ enum Mistake {
         }
     },
 
+    /** One machine is set up again from an older list. */
+    ALL_DISKS_LOST_AND_LISTS_DIFFER(3, 3, SELF_MANAGED) {
+        @Override
+        void make(OperatorSimulation world) throws IOException {
+            Setup stale = world.any();
+            stale.setList(Setup.list(world.except(world.except(stale).get(0))));
+            ALL_DISKS_LOST.make(world);
+        }
+    },
+
+    /** The node of {@code kubeadm init} lists only itself, and nobody calls it. */
+    FIRST_NODE_EMPTIED_WHILE_THE_OTHERS_ARE_OFF(3, 3, KUBEADM) {
+        @Override
+        void make(OperatorSimulation world) {
+            Setup first = world.setups.get(0);
+            world.except(first).forEach(world.admin::switchOff);
+            first.setList(Setup.list(List.of(first)));
+            first.existing = false;
+            world.admin.empty(first);
+        }
+    },
+
     ALL_WALS_LOST(1, 3, SELF_MANAGED, KUBEADM) {
         @Override
         void make(OperatorSimulation world) throws IOException {

@@ -130,11 +130,13 @@ final class OperatorSimulation extends ManagedWorld {
                         ? Stream.of(Action.values())
                         : Stream.of(
                                 Action.ADD_MEMBER,
+                                Action.ASK_ANY_OTHERS,
                                 Action.CHANGE_IMAGES,
                                 Action.DECIDE,
                                 Action.DELETE_LIST,
                                 Action.KEEP_OWN,
                                 Action.LIST_ALL,
+                                Action.SAME_LIST,
                                 Action.SAME_SETTING,
                                 Action.START_OVER));
         return Stream.of(
