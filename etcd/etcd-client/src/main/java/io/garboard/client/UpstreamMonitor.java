@@ -171,7 +171,13 @@ final class UpstreamMonitor implements AutoCloseable {
                     refusal.getMessage());
         }
         StatusResponse known = last;
-        return known == null ? ASSUMED_STATUS : known;
+        if (known == null) {
+            return ASSUMED_STATUS;
+        }
+        // No later status may ever end an election. Alarms stay, since one of them can be a migration's fence.
+        return known.getLeader() != 0
+                ? known
+                : known.toBuilder().setLeader(ASSUMED_STATUS.getLeader()).build();
     }
 
     private void logReachability(List<String> failures, boolean responded) {

@@ -53,6 +53,39 @@ class UpstreamMonitorTest {
         }
     }
 
+    /** Authentication is turned on, or the proxy's password changes, just after an election. */
+    @Test
+    void aDeniedStatusDoesNotProlongAnElection() throws Exception {
+        EventLoopGroup loop = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
+        try (FakeEtcd etcd = new FakeEtcd(10)) {
+            UpstreamEndpoints endpoints = new UpstreamEndpoints(
+                    new UpstreamConfig(List.of(etcd.url), FakeEtcd.NO_TLS, null), loop, Transport.GRPC_JAVA);
+            try (UpstreamMonitor monitor = new UpstreamMonitor(() -> endpoints, MemberThreads.system())) {
+                new Thread(new FutureTask<>(() -> {
+                            monitor.start(Long.MAX_VALUE);
+                            return true;
+                        }))
+                        .start();
+                StatusResponse electing =
+                        StatusResponse.newBuilder().setVersion("3.5.30").build();
+                FakeEtcd.Call call = etcd.calls.take();
+                for (; monitor.status().getVersion().isEmpty(); call = etcd.calls.take()) {
+                    call.answer(electing);
+                }
+                assertThat(monitor.hasLeader()).isFalse();
+
+                call.refuse(EtcdError.PERMISSION_DENIED);
+                etcd.calls.take().refuse(EtcdError.PERMISSION_DENIED);
+                assertThat(monitor.hasLeader()).isTrue();
+                assertThat(monitor.status().getVersion()).isEqualTo("3.5.30");
+            } finally {
+                endpoints.close();
+            }
+        } finally {
+            var unused = loop.shutdownGracefully(1, 5, TimeUnit.SECONDS);
+        }
+    }
+
     @Test
     void aFailureAfterOneTimeoutIsAnOutage() throws Exception {
         EventLoopGroup loop = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
