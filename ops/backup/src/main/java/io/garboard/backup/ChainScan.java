@@ -69,6 +69,7 @@ public final class ChainScan {
         };
         RestorePlan plan = segment;
         while (true) {
+            plan.lineage().requireSingleWriter(plan.chain());
             try (BackupDownload download = new BackupDownload(store, plan.chain(), opener)) {
                 for (BackupFile file : plan.chain()) {
                     try (SavedState state = download.next()) {

@@ -3,6 +3,8 @@ package io.garboard.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -245,6 +247,23 @@ class ResumeTest {
         store.files.putAll(future.files);
 
         assertThatThrownBy(() -> writer.plan(NEWEST)).hasMessageContaining("two series");
+    }
+
+    @Test
+    void aScanForHistoryDoesNotCrossAFork() throws Exception {
+        SteppedWriter writer = new SteppedWriter(directory, store);
+        for (int revision : List.of(10, 20, 30, 50)) {
+            writer.save(revision, revision > 20 ? "new" : "a");
+        }
+        addLostSeries(false);
+        RestorePlan segment =
+                ChainScan.segments(Catalog.read(store).heads().get(0)).get(0);
+        ChainScan.Scratch unused = () -> {
+            throw new UncheckedIOException(new IOException("a file was read"));
+        };
+
+        assertThatThrownBy(() -> ChainScan.read(store, segment, key -> true, unused, (file, state, left) -> true))
+                .hasMessageContaining("two series of change files after revision 20");
     }
 
     @Test
