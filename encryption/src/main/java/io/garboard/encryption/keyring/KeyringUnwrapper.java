@@ -10,9 +10,12 @@ import io.garboard.spi.encryption.KeyServiceException;
 import io.garboard.spi.encryption.KeyServiceStatus;
 import io.garboard.spi.encryption.WrappedKey;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -406,17 +409,19 @@ public final class KeyringUnwrapper implements UnwrappedKeyring.Source, AutoClos
     }
 
     private void unwrapMissing(UnwrappedKeyring present) {
-        boolean[] down = new boolean[1];
+        // A KEK that fails is tried once, since each try may wait for a timeout. Other KEKs may still work.
+        Set<List<String>> failedKeks = new HashSet<>();
         UnwrappedKeyring result = UnwrappedKeyring.unwrap(present.keyring(), present, (ring, epoch) -> {
             throwIfFailed(epoch);
-            if (down[0]) {
+            List<String> kek = List.of(epoch.provider(), epoch.keyId());
+            if (failedKeks.contains(kek)) {
                 return throwLastFailure(present, ring, epoch);
             }
             try {
                 return unwrap(ring, epoch);
             } catch (KeyServiceException e) {
                 if (e.kind() != WRONG_KEY) {
-                    down[0] = true;
+                    failedKeks.add(kek);
                     failed(e, clock.getAsLong());
                 }
                 throw e;

@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 public final class FakeKeyService implements KeyEncryptionService {
 
     private final Map<String, Byte> keys = new TreeMap<>(Map.of("kek-1", (byte) 0x51));
+    private final Map<String, KeyServiceException.Kind> failingKeys = new TreeMap<>();
     private String current = "kek-1";
     private KeyServiceException.@Nullable Kind failing;
     private boolean failsUnchecked;
@@ -30,6 +31,11 @@ public final class FakeKeyService implements KeyEncryptionService {
     /** Forgets a key. */
     public synchronized void remove(String keyId) {
         keys.remove(keyId);
+    }
+
+    /** Fails every unwrap with that key from now on. */
+    public synchronized void failKey(String keyId, KeyServiceException.Kind kind) {
+        failingKeys.put(keyId, kind);
     }
 
     /** Fails every call from now on; null for none. */
@@ -71,6 +77,10 @@ public final class FakeKeyService implements KeyEncryptionService {
     @Override
     public synchronized byte[] unwrap(WrappedKey wrapped, byte[] context) throws KeyServiceException {
         called("unwrap");
+        KeyServiceException.Kind kind = failingKeys.get(wrapped.keyId());
+        if (kind != null) {
+            throw new KeyServiceException(kind, "fake key " + wrapped.keyId() + ": " + kind);
+        }
         if (!keys.containsKey(wrapped.keyId())) {
             throw new KeyServiceException(
                     KeyServiceException.Kind.WRONG_KEY, "fake key service has no key " + wrapped.keyId());

@@ -13,6 +13,8 @@ import io.garboard.spi.encryption.KeyServiceException.Kind;
 import java.security.SecureRandom;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 final class KeyringUnwrapperTest {
 
@@ -82,6 +84,25 @@ final class KeyringUnwrapperTest {
         assertThat(unwrapper.step()).isEqualTo(MINUTE);
         assertThat(isReady()).isTrue();
         assertThat(unwrapper.serviceStatus().failure()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"REFUSED", "UNAVAILABLE", "INVALID_ANSWER"})
+    void anOldKeyThatFailsLeavesTheActiveOneUsable(Kind kind) throws Exception {
+        Keyring old = Keyrings.create(service, 2);
+        service.rotateTo("kek-2");
+        unwrapper.accept(editor.addEpoch(old).activated(3));
+        service.failKey("kek-1", kind);
+        int calls = service.calls().size();
+
+        unwrapper.step();
+
+        assertThat(isReady()).isTrue();
+        assertThat(unwrapped().unwrappedEpochs()).containsExactly(3);
+        assertThat(service.calls().stream().skip(calls))
+                .as("each failing key costs one call")
+                .containsExactly("check", "unwrap", "unwrap");
+        assertThat(unwrapper.serviceStatus().failure()).contains("kek-1");
     }
 
     @Test
