@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
 import io.garboard.bolt.BoltFile;
 import io.garboard.core.mvcc.KeyRange;
+import io.garboard.core.raft.LogPosition;
 import io.garboard.core.row.Revision;
 import io.garboard.core.storage.Tables;
 import io.garboard.etcd.mvcc.KeyValue;
@@ -30,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Source: the field numbers of {@code InternalRaftRequest} in etcd's {@code raft_internal.proto}.
  */
-final class EtcdWalTail {
+final class EtcdWalTail implements EtcdWal.EntryConsumer {
     private static final int DELETE_RANGE = 5;
     private static final int TXN = 6;
     private static final int LEASE_GRANT = 8;
@@ -59,7 +60,8 @@ final class EtcdWalTail {
     }
 
     /** Records a WAL entry. Every entry counts as committed, since the WAL alone cannot rule that out. */
-    void add(EtcdWal.Entry entry) throws IOException {
+    @Override
+    public void accept(EtcdWal.Entry entry) throws IOException {
         lastIndex = entry.index();
         if (missing || entry.index() <= appliedIndex || !entry.isRequest()) {
             return;
@@ -83,6 +85,15 @@ final class EtcdWalTail {
                     leaseExists.put(LeaseRevokeRequest.parseFrom(body).getID(), false);
                 default -> missing |= !HARMLESS.contains(field);
             }
+        }
+    }
+
+    /** A snapshot beyond the log was received from the leader. The database lacks it until etcd has installed it. */
+    @Override
+    public void snapshot(LogPosition position) {
+        if (position.index() > Math.max(appliedIndex, lastIndex)) {
+            lastIndex = position.index();
+            missing = true;
         }
     }
 

@@ -49,7 +49,7 @@ public final class StoppedEtcd {
         try (BoltFile file = BoltFile.open(database)) {
             long applied = applied(file);
             EtcdWalTail tail = new EtcdWalTail(applied);
-            var unused = new EtcdWal(directory).read(applied, tail::add);
+            var unused = new EtcdWal(directory).read(applied, tail);
             if (!tail.isIn(file)) {
                 throw new IOException(
                         "the database in " + directory + " has entries up to " + applied + " of "

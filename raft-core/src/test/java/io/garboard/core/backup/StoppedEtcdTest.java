@@ -216,6 +216,20 @@ class StoppedEtcdTest {
         }
     }
 
+    /** etcd logs a received snapshot before it replaces its database, and appends the next entries meanwhile. */
+    @Test
+    void aSnapshotThatWasReceivedButNotInstalledIsNotMissed() throws IOException {
+        entry(10, put("old"));
+        entry(11, ByteString.EMPTY);
+        append(5, proto(1, 11, 2, term));
+        assertThat(StoppedEtcd.database(directory)).as("its own snapshot").exists();
+
+        append(5, proto(1, 500, 2, term));
+        assertThatThrownBy(() -> StoppedEtcd.database(directory)).hasMessageContainingAll("10 of 500", "SIGTERM");
+        entry(501, ByteString.EMPTY);
+        assertThatThrownBy(() -> StoppedEtcd.database(directory)).hasMessageContaining("10 of 501");
+    }
+
     @Test
     void aWalElsewhereIsExplained() {
         assertThatThrownBy(() -> StoppedEtcd.database(directory)).hasMessageContaining("--wal-dir");
