@@ -36,22 +36,30 @@ public final class ClusterFileWatch implements Supplier<ClusterGoal> {
             return goal;
         }
         byte[] before = seen;
-        try {
-            seen = Files.readAllBytes(file);
-        } catch (IOException e) {
-            seen = new byte[0];
-        }
+        seen = content(file);
         // Parse only after two identical reads: a half-written file can be a valid, shorter member list.
         if (Arrays.equals(seen, before) && !Arrays.equals(seen, parsed)) {
-            parsed = seen;
-            reload();
+            reload(file);
         }
         return goal;
     }
 
-    private void reload() {
+    private static byte[] content(Path file) {
+        try {
+            return Files.readAllBytes(file);
+        } catch (IOException e) {
+            return new byte[0];
+        }
+    }
+
+    private void reload(Path file) {
         try {
             ClusterGoal next = flags.read();
+            // The parser reads the file again, and the next write may have begun by then.
+            if (!Arrays.equals(seen, content(file))) {
+                return;
+            }
+            parsed = seen;
             error = "";
             if (!next.equals(goal)) {
                 LOG.info(
@@ -60,8 +68,11 @@ public final class ClusterFileWatch implements Supplier<ClusterGoal> {
                 goal = next;
             }
         } catch (ConfigException e) {
-            error = String.valueOf(e.getMessage());
-            LOG.error("the cluster file is ignored, and would fail the next start: {}", e.getMessage());
+            if (Arrays.equals(seen, content(file))) {
+                parsed = seen;
+                error = String.valueOf(e.getMessage());
+                LOG.error("the cluster file is ignored, and would fail the next start: {}", e.getMessage());
+            }
         }
     }
 

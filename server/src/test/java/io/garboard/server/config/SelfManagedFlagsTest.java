@@ -4,10 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.garboard.lifecycle.selfmanaged.ClusterGoal;
+import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
+import java.util.concurrent.FutureTask;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -156,5 +158,27 @@ class SelfManagedFlagsTest {
             assertThat(List.of(watch.get(), watch.get()))
                     .allMatch(goal -> goal.members().size() == 2);
         }
+    }
+
+    /** A pipe in the file's place lets the next write begin exactly when the second read ends. */
+    @Test
+    void aWriteThatBeginsAfterTwoEqualReadsIsNotTakenHalfDone() throws Exception {
+        String three = ALONE + ",m2=http://m2:2380,m3=http://m3:2380";
+        Path file = write(three);
+        ClusterFileWatch watch = new ClusterFileWatch(load("--self-managed", "--cluster-file=" + file));
+        assertThat(watch.get().members()).hasSize(3);
+
+        byte[] whole = Files.readAllBytes(file);
+        Files.delete(file);
+        assertThat(new ProcessBuilder("mkfifo", file.toString()).start().waitFor())
+                .isZero();
+        FutureTask<Integer> poll = new FutureTask<>(() -> watch.get().members().size());
+        new Thread(poll).start();
+        try (OutputStream pipe = Files.newOutputStream(file)) {
+            pipe.write(whole);
+            Files.delete(file);
+            write(ALONE);
+        }
+        assertThat(poll.get()).isEqualTo(3);
     }
 }
