@@ -132,7 +132,7 @@ final class UndeleteRun {
     }
 
     private List<Step> planChanges() throws IOException {
-        List<Step> changes = done.changes(planAgain());
+        List<Step> changes = done.changes(retrying("cannot check the keys: ", this::plan));
         try {
             late.poll();
         } catch (IOException e) {
@@ -141,18 +141,20 @@ final class UndeleteRun {
         return changes;
     }
 
-    /** Outlasts an outage of the cluster, since this run may hold the only copy by now. */
-    private List<Step> planAgain() throws IOException {
+    /** After the first plan, outlasts an outage of the cluster, since this run may hold the only copy by then. */
+    private <T> T retrying(String failure, Output.Step<T> step) throws IOException {
         String reported = "";
         while (true) {
             try {
-                return plan();
+                return step.run();
             } catch (IOException e) {
                 boolean mayRetry = options.waits() || (!options.yes() && blocked(done.steps()) > 0);
-                if (!mayRetry || Thread.currentThread().isInterrupted()) {
+                if (!mayRetry
+                        || done.steps().isEmpty()
+                        || Thread.currentThread().isInterrupted()) {
                     throw e;
                 }
-                String warning = "cannot check the keys: " + e.getMessage();
+                String warning = failure + e.getMessage();
                 if (!options.waits()) {
                     output.warn(warning);
                 } else if (!warning.equals(reported)) {
@@ -199,7 +201,8 @@ final class UndeleteRun {
     }
 
     private void carryOut(List<Step> plan) throws IOException {
-        TargetEncryption.warning(client, selection.registry(), plan).ifPresent(output::warn);
+        retrying("cannot check the encryption: ", () -> TargetEncryption.warning(client, selection.registry(), plan))
+                .ifPresent(output::warn);
         long writes = writes(plan);
         if (writes > 0 && blocked(plan) > 0 && report.alternatives().byName()) {
             output.warn(
@@ -215,14 +218,26 @@ final class UndeleteRun {
                 throw new IOException((writes(done.steps()) == 0 ? "nothing" : "nothing more")
                         + " was written: answer yes, or give --yes");
             }
-            PlanWriter writer =
-                    new PlanWriter(cluster, selection.registry(), spool, past.revision(), UndeleteRun::sleep);
-            try (Progress progress = output.progress("")) {
-                results = writer.write(plan, written -> progress.stage(written + " of " + writes + " keys written"));
+            try {
+                results = retrying("", () -> write(plan));
+            } catch (IOException e) {
+                throw new IOException(
+                        e.getMessage() + "; to write the rest, run the command again with --to-revision "
+                                + past.revision(),
+                        e);
             }
             report.result(plan, results);
         }
         done.record(results);
+    }
+
+    /** May be repeated, since each write is guarded and the writer recognizes its own values. */
+    private List<Step> write(List<Step> plan) throws IOException {
+        long writes = writes(plan);
+        try (Progress progress = output.progress("")) {
+            return new PlanWriter(cluster, selection.registry(), spool, past.revision(), UndeleteRun::sleep)
+                    .write(plan, written -> progress.stage(written + " of " + writes + " keys written"));
+        }
     }
 
     private boolean awaitRetry() throws IOException {

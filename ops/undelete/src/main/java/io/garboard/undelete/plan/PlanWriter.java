@@ -152,8 +152,7 @@ public final class PlanWriter {
         } catch (IOException e) {
             throw new IOException(
                     "cannot write " + registry.name(steps.get(0).key()) + ": " + e.getMessage() + ". " + results.size()
-                            + " keys are done; to write the rest, run the command again with --to-revision "
-                            + pastRevision,
+                            + " keys are done",
                     e);
         }
     }

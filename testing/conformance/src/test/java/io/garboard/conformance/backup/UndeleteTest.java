@@ -12,6 +12,8 @@ import io.garboard.conformance.harness.Etcdctl;
 import io.garboard.conformance.harness.GarboardCommand;
 import io.garboard.conformance.harness.ServerKind;
 import io.garboard.conformance.harness.ServerProcess;
+import io.garboard.etcd.rpc.AlarmRequest;
+import io.garboard.etcd.rpc.AlarmType;
 import io.garboard.etcd.rpc.PutRequest;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -203,7 +205,19 @@ class UndeleteTest {
                         () -> !waiting.isAlive()
                                 || Files.readString(directory.resolve("out")).contains("cannot check the keys"));
                 etcd.start();
+                try (EtcdClient restarted = etcd.connect()) {
+                    var unused = restarted
+                            .maintenance()
+                            .alarm(AlarmRequest.newBuilder()
+                                    .setAction(AlarmRequest.AlarmAction.ACTIVATE)
+                                    .setMemberID(1)
+                                    .setAlarm(AlarmType.NOSPACE)
+                                    .build());
+                }
                 etcdctl.insist("del", "/k8s/namespaces/shop");
+                Await.until(PATIENCE, etcd::logTail, () -> Files.readString(directory.resolve("out"))
+                        .contains("database space exceeded"));
+                etcdctl.insist("alarm", "disarm");
                 Await.until(PATIENCE, etcd::logTail, () -> !waiting.isAlive());
             } finally {
                 waiting.destroyForcibly();
@@ -211,7 +225,8 @@ class UndeleteTest {
             assertThat(directory.resolve("out"))
                     .content()
                     .containsPattern("garboard snapshot save undelete-\\d+.db")
-                    .containsSubsequence("garboard snapshot save", "still being deleted", "2 created");
+                    .containsSubsequence("garboard snapshot save", "still being deleted", "2 created")
+                    .doesNotContain("to write the rest");
             assertThat(get(etcdctl, SECRET)).contains(Secrets.NEEDLE);
 
             put(client, "/k8s/secrets/gone/web", object("Secret", ""));
