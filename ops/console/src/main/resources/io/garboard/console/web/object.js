@@ -48,7 +48,7 @@ export function object(page, key) {
   };
 }
 
-function shown(key, { resource, namespace, name, secret, versions = [] }) {
+function shown(key, { control_plane: controlPlane, resource, namespace, name, secret, versions = [] }) {
   if (!versions.length) {
     return [
       html('p', {}, 'Object not found. Enter its full key, as in /registry/pods/default/web-0.'),
@@ -59,7 +59,8 @@ function shown(key, { resource, namespace, name, secret, versions = [] }) {
   // Undeleting a namespace or a CRD by name would also revert all its objects, so those are selected by key.
   const byName =
     key.startsWith('/registry/') && /^(?!namespaces\/|customresourcedefinitions\.)[a-z][\w.-]*(\/[\w.:-]+){1,2}$/.test(path);
-  const target = byName ? path : `--key=${quoted(key)}`;
+  const prefix = controlPlane && controlPlane !== '/registry' ? ` --etcd-prefix=${quoted(controlPlane)}` : '';
+  const target = (byName ? path : `--key=${quoted(key)}`) + prefix;
   const restoring = ({ revision }) =>
     html(
       'p',

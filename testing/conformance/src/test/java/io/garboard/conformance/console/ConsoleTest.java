@@ -155,6 +155,22 @@ final class ConsoleTest {
         }
     }
 
+    /** Without its prefix, the command would overwrite the object of that name under /registry. */
+    @Test
+    void theUndeleteCommandNamesTheControlPlane() throws Exception {
+        try (ServerProcess server = ServerProcess.launch(
+                        ServerKind.GARBOARD_LMDB,
+                        "--console-listen-url=" + console,
+                        "--kubernetes-prefix=/registry/b");
+                EtcdClient client = server.connect();
+                Browser browser = new Browser(console)) {
+            put(client, "/registry/b/configmaps/shop/settings", "blue");
+            browser.open("object//registry/b/configmaps/shop/settings");
+            assertThat(browser.await("#view", "garboard undelete"))
+                    .contains("garboard undelete configmaps/shop/settings --etcd-prefix='/registry/b' --to-revision");
+        }
+    }
+
     @Test
     void userWithoutFullReadAccessSeesNoData() throws Exception {
         try (ServerProcess server = launch();
