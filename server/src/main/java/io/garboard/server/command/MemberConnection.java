@@ -159,8 +159,9 @@ final class MemberConnection {
 
     private @Nullable User login(EtcdctlSettings settings) throws IOException {
         String name = settings.text("user", user);
-        // With --password, a colon is part of the name, as in system:admin.
-        if (name == null || (password == null && name.contains(":"))) {
+        // With a password of its own, a colon is part of the name, as in system:admin. A flag overrides both variables.
+        boolean hasPassword = user == null ? settings.text("password", password) != null : password != null;
+        if (name == null || (!hasPassword && name.contains(":"))) {
             return user(name);
         }
         password = settings.text("password", password);
@@ -229,7 +230,7 @@ final class MemberConnection {
     }
 
     /** Splits a URL list, and strips {@code USER:PASSWORD@}, which is never sent but would appear in errors. */
-    private static List<String> split(String urls) throws IOException {
+    static List<String> split(String urls) throws IOException {
         try {
             return CommaLists.parse(urls).stream()
                     .map(url -> url.replaceFirst("^(?!unixs?:)(\\w+://)?.*@", "$1"))

@@ -120,9 +120,9 @@ final class MigrateCommand implements Callable<Integer> {
             try (RemoteCluster next = connectToTarget(url)) {
                 if (giveUp) {
                     Migration.giveUp(old.cluster(), next.cluster());
-                    output.result(from + " takes writes", event("gave-up"));
+                    output.result(shown(from) + " takes writes", event("gave-up"));
                 } else if (Migration.isDone(old.cluster(), next.cluster())) {
-                    output.result(url + " has taken over already", event("already-switched"));
+                    output.result(shown(url) + " has taken over already", event("already-switched"));
                 } else {
                     migrate(old, next);
                 }
@@ -135,7 +135,7 @@ final class MigrateCommand implements Callable<Integer> {
         if (!waitForTarget) {
             return new RemoteCluster(targetConfig(url));
         }
-        output.result("waiting for " + url + ": start it now", event("waiting"));
+        output.result("waiting for " + shown(url) + ": start it now", event("waiting"));
         return RemoteCluster.await(targetConfig(url));
     }
 
@@ -165,8 +165,8 @@ final class MigrateCommand implements Callable<Integer> {
             if (switchOver) {
                 long revision = migration.switchOver();
                 output.result(
-                        "from revision " + revision + " on, use " + to + "; " + from
-                                + " takes no writes any more, and may be stopped",
+                        "from revision " + revision + " on, use " + shown(Objects.requireNonNull(to)) + "; "
+                                + shown(from) + " takes no writes any more, and may be stopped",
                         event("switched").put("revision", revision));
             } else {
                 migration.follow();
@@ -185,6 +185,11 @@ final class MigrateCommand implements Callable<Integer> {
         Duration dial =
                 new EtcdctlSettings(spec).duration("dial-timeout", dialTimeout, UpstreamConfig.DEFAULT_DIAL_TIMEOUT);
         return MemberConnection.config(urls, tls, MemberConnection.user(user), dial);
+    }
+
+    /** Returns the URLs without any user and password. */
+    private static String shown(String urls) throws IOException {
+        return String.join(",", MemberConnection.split(urls));
     }
 
     private static ObjectNode event(String name) {

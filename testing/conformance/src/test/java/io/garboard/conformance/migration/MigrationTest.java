@@ -150,6 +150,22 @@ class MigrationTest {
         }
     }
 
+    @Test
+    void givingUpOneCopyCancelsTheOtherAndSaysSo() throws Exception {
+        try (ServerProcess etcd = ServerProcess.launch(ServerKind.ETCD);
+                ServerProcess second = Copies.prepare(ServerKind.ETCD);
+                ServerProcess copy = Copies.prepare(ServerKind.ETCD)) {
+            Copies.make(etcd, second, Files.createDirectory(directory.resolve("second")));
+            Copies.make(etcd, copy, directory);
+            String from = etcd.endpoint().replaceFirst("^(\\w+://)?", "$1ann:hidden@");
+            assertThat(Tool.GARBOARD.output("migrate", "--from", from, "--to", second.endpoint(), "--give-up"))
+                    .contains(etcd.endpoint() + " takes writes")
+                    .doesNotContain("hidden");
+            assertThat(switchOver(etcd, copy).err()).contains("cancels the migration: restart it from a new snapshot");
+            put(etcd);
+        }
+    }
+
     /** Nothing can copy a password, so the change would be lost. */
     @Test
     void aNewUserPreventsTheSwitchEvenWithoutAuthentication() throws Exception {
