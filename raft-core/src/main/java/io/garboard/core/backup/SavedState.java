@@ -39,6 +39,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongConsumer;
+import java.util.function.LongPredicate;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.zip.CRC32C;
@@ -89,6 +90,19 @@ public final class SavedState implements Closeable {
 
     /** Opens a snapshot as {@link #open(Path, boolean)} does, unpacking a compressed file in {@code tempDir}. */
     public static SavedState open(Path path, boolean skipHash, Path tempDir) throws IOException {
+        return open(path, bytes -> !skipHash, tempDir);
+    }
+
+    /** Opens a snapshot, and verifies its SHA-256 if it has one. A copied database has none. */
+    public static SavedState openVerifyingAnyHash(Path path) throws IOException {
+        return open(path, SavedState::hasDigest, Path.of(System.getProperty("java.io.tmpdir")));
+    }
+
+    private static boolean hasDigest(long fileBytes) {
+        return fileBytes % PAGE_MULTIPLE == DIGEST_BYTES;
+    }
+
+    private static SavedState open(Path path, LongPredicate verifiesAtSize, Path tempDir) throws IOException {
         if (Files.isDirectory(path)) {
             return new SavedState(path, BoltFile.open(StoppedEtcd.database(path)));
         }
@@ -96,7 +110,7 @@ public final class SavedState implements Closeable {
         Path content = SnapshotArchive.unpacked(path, tempDir);
         SavedState state;
         try {
-            if (!skipHash) {
+            if (verifiesAtSize.test(Files.size(content))) {
                 checkDigest(path, content);
             }
             state = new SavedState(path, BoltFile.open(path, BoltSource.open(content)));
@@ -135,10 +149,10 @@ public final class SavedState implements Closeable {
     private static void checkDigest(Path path, Path content) throws IOException {
         try (FileChannel channel = FileChannel.open(content, StandardOpenOption.READ)) {
             long left = channel.size() - DIGEST_BYTES;
-            if (left < 0 || channel.size() % PAGE_MULTIPLE != DIGEST_BYTES) {
+            if (!hasDigest(channel.size())) {
                 throw new IOException(
                         path + " has no hash at its end: it is truncated, or was copied from a data directory; in"
-                                + " that case use --skip-hash-check");
+                                + " that case use snapshot restore --skip-hash-check");
             }
             MessageDigest sha256 = PageChunker.sha256();
             ByteBuffer buffer = ByteBuffer.allocate(CHUNK_BYTES);

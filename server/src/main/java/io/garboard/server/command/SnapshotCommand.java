@@ -41,7 +41,7 @@ final class SnapshotCommand {
     @Command(description = "Print a snapshot's hash, revision, number of live keys and size.")
     void status(@Parameters(paramLabel = "FILE", description = FILE) Path file, @Mixin Output output)
             throws IOException {
-        try (SavedState state = SavedState.open(file, true)) {
+        try (SavedState state = SavedState.openVerifyingAnyHash(file)) {
             output.formatted(text(state.check(), state.liveKeys(), output.format()));
         }
     }

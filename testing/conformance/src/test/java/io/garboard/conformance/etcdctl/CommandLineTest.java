@@ -1,5 +1,6 @@
 package io.garboard.conformance.etcdctl;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.Value;
@@ -54,6 +55,9 @@ class CommandLineTest {
             }
             json("snapshot save saved.db --user=system:admin --password=other");
             assertThat(error("snapshot save saved.db")).contains("give --user");
+            variables.putAll(Map.of("USER", "system:admin", "PASSWORD", "other"));
+            etcdctl("get a");
+            json("snapshot save saved.db");
             variables.putAll(Map.of("USER", "root", "PASSWORD", password));
             json("snapshot save saved.db");
             Value status = json("snapshot status saved.db");
@@ -65,6 +69,25 @@ class CommandLineTest {
             assertThat(at(theirs, "totalKey")).isIn(at(status, "totalRows"), at(status, "totalKey"));
             assertThat(error("keyring status")).contains("encryption is not enabled");
         }
+    }
+
+    @Test
+    void aDamagedSnapshotFailsItsCheckAndACopiedDatabaseHasAWayOut() throws Exception {
+        try (ServerProcess etcd = ServerProcess.launch(ServerKind.ETCD)) {
+            variables.put("ENDPOINTS", etcd.endpoint());
+            etcdctl("put a some-needle");
+            json("snapshot save saved.db");
+        }
+        String saved = Files.readString(directory.resolve("saved.db"), ISO_8859_1);
+        Files.writeString(directory.resolve("changed.db"), saved.replace("some-needle", "some-noodle"), ISO_8859_1);
+        Files.writeString(directory.resolve("copied.db"), saved.substring(0, saved.length() - 32), ISO_8859_1);
+
+        assertThat(error("snapshot status changed.db")).contains("hash mismatch");
+        assertThat(json("snapshot status copied.db")).isEqualTo(json("snapshot status saved.db"));
+        assertThat(error("snapshot export copied.db plain.db")).contains("snapshot restore --skip-hash-check");
+        json("snapshot restore --skip-hash-check copied.db --data-dir data");
+        assertThat(at(json("snapshot export data plain.db"), "revision").getNumberValue())
+                .isEqualTo(2);
     }
 
     @Test
