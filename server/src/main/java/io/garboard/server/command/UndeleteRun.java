@@ -141,17 +141,20 @@ final class UndeleteRun {
         return changes;
     }
 
-    /** After the first plan, outlasts an outage of the cluster, since this run may hold the only copy by then. */
+    /** Whether the run outlasts a failure. After its first plan, it may hold the only copy. */
+    private boolean mayRetry() {
+        return !done.steps().isEmpty()
+                && (options.waits() || (!options.yes() && blocked(done.steps()) > 0))
+                && !Thread.currentThread().isInterrupted();
+    }
+
     private <T> T retrying(String failure, Output.Step<T> step) throws IOException {
         String reported = "";
         while (true) {
             try {
                 return step.run();
             } catch (IOException e) {
-                boolean mayRetry = options.waits() || (!options.yes() && blocked(done.steps()) > 0);
-                if (!mayRetry
-                        || done.steps().isEmpty()
-                        || Thread.currentThread().isInterrupted()) {
+                if (!mayRetry()) {
                     throw e;
                 }
                 String warning = failure + e.getMessage();
@@ -218,25 +221,27 @@ final class UndeleteRun {
                 throw new IOException((writes(done.steps()) == 0 ? "nothing" : "nothing more")
                         + " was written: answer yes, or give --yes");
             }
-            try {
-                results = retrying("", () -> write(plan));
-            } catch (IOException e) {
-                throw new IOException(
-                        e.getMessage() + "; to write the rest, run the command again with --to-revision "
-                                + past.revision(),
-                        e);
-            }
+            results = write(plan);
             report.result(plan, results);
         }
         done.record(results);
     }
 
-    /** May be repeated, since each write is guarded and the writer recognizes its own values. */
+    /** After a failure, the remaining keys count as blocked, so that they are planned anew. */
     private List<Step> write(List<Step> plan) throws IOException {
         long writes = writes(plan);
+        PlanWriter writer = new PlanWriter(cluster, selection.registry(), spool, past.revision(), UndeleteRun::sleep);
         try (Progress progress = output.progress("")) {
-            return new PlanWriter(cluster, selection.registry(), spool, past.revision(), UndeleteRun::sleep)
-                    .write(plan, written -> progress.stage(written + " of " + writes + " keys written"));
+            return writer.write(plan, written -> progress.stage(written + " of " + writes + " keys written"));
+        } catch (IOException e) {
+            if (!mayRetry()) {
+                throw new IOException(
+                        e.getMessage() + "; to write the rest, run the command again with --to-revision "
+                                + past.revision(),
+                        e);
+            }
+            output.warn(String.valueOf(e.getMessage()));
+            return writer.withRestBlocked(plan);
         }
     }
 

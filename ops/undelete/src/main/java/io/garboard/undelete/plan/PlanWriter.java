@@ -68,6 +68,15 @@ public final class PlanWriter {
         return plan.stream().map(step -> results.getOrDefault(step.key(), step)).toList();
     }
 
+    /** Returns the outcomes after {@link #write} has failed. */
+    public List<Step> withRestBlocked(List<Step> plan) {
+        return plan.stream()
+                .map(step -> results.getOrDefault(
+                        step.key(),
+                        step.write() == null ? step : Step.of(step.key(), Action.BLOCKED, "a write has failed")))
+                .toList();
+    }
+
     private boolean hasNoRestoredOwner(Step step) {
         List<ByteString> owners = step.requireWrite().owners();
         return !owners.isEmpty() && notRestored.containsAll(owners);

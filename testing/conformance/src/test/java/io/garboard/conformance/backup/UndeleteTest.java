@@ -225,7 +225,8 @@ class UndeleteTest {
             assertThat(directory.resolve("out"))
                     .content()
                     .containsPattern("garboard snapshot save undelete-\\d+.db")
-                    .containsSubsequence("garboard snapshot save", "still being deleted", "2 created")
+                    .containsSubsequence(
+                            "garboard snapshot save", "still being deleted", "a write has failed", "2 created")
                     .doesNotContain("to write the rest");
             assertThat(get(etcdctl, SECRET)).contains(Secrets.NEEDLE);
 
