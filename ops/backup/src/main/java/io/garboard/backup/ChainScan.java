@@ -30,7 +30,7 @@ public final class ChainScan {
 
     /**
      * Returns a restore plan for each full backup, newest first. Each includes the change files up to the next full
-     * backup, or up to a gap.
+     * backup, or up to a gap or a fork of the timeline.
      */
     public static List<RestorePlan> segments(StoredLineage lineage) {
         List<BackupFile> fulls =
@@ -42,11 +42,21 @@ public final class ChainScan {
             StoredLineage segment =
                     lineage.only(file -> file.isFull() ? file.compareTo(full) <= 0 : file.after() < next);
             List<BackupFile> chain = segment.newestChain();
+            List<String> warnings =
+                    segment.forkIn(chain).map(ChainScan::describeFork).stream().toList();
+            while (segment.forkIn(chain).isPresent()) {
+                chain = chain.subList(0, chain.size() - 1);
+            }
             long revision = StoredLineage.end(chain).revision();
             segments.add(new RestorePlan(
-                    new RestoreTarget.AtRevision(revision), segment, chain, revision, List.of(), List.of()));
+                    new RestoreTarget.AtRevision(revision), segment, chain, revision, List.of(), warnings));
         }
         return segments;
+    }
+
+    private static String describeFork(BackupFile second) {
+        return "timeline " + second.timeline() + " has two series of change files after revision " + second.after()
+                + ", which are left out. To search one, move the other out of the store: see docs/backup-repair.md";
     }
 
     /**
@@ -69,7 +79,6 @@ public final class ChainScan {
         };
         RestorePlan plan = segment;
         while (true) {
-            plan.lineage().requireSingleWriter(plan.chain());
             try (BackupDownload download = new BackupDownload(store, plan.chain(), opener)) {
                 for (BackupFile file : plan.chain()) {
                     try (SavedState state = download.next()) {

@@ -3,8 +3,6 @@ package io.garboard.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -258,12 +256,13 @@ class ResumeTest {
         addLostSeries(false);
         RestorePlan segment =
                 ChainScan.segments(Catalog.read(store).heads().get(0)).get(0);
-        ChainScan.Scratch unused = () -> {
-            throw new UncheckedIOException(new IOException("a file was read"));
-        };
 
-        assertThatThrownBy(() -> ChainScan.read(store, segment, key -> true, unused, (file, state, left) -> true))
-                .hasMessageContaining("two series of change files after revision 20");
+        assertThat(segment.revision()).isEqualTo(20);
+        assertThat(writer.read(segment)).hasSize(20);
+        assertThat(segment.warnings())
+                .singleElement()
+                .asString()
+                .contains("two series of change files after revision 20");
     }
 
     @Test
