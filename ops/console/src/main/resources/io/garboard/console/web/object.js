@@ -49,17 +49,18 @@ export function object(page, key) {
 }
 
 function shown(key, { control_plane: controlPlane, resource, namespace, name, secret, versions = [] }) {
+  // Without its prefix, a control plane below /registry would be taken for that one.
+  const prefix = controlPlane?.startsWith('/registry/') ? ` --etcd-prefix=${quoted(controlPlane)}` : '';
   if (!versions.length) {
     return [
       html('p', {}, 'Object not found. Enter its full key, as in /registry/pods/default/web-0.'),
-      html('p', {}, 'If it was deleted, this brings that one key back: ', html('code', {}, `garboard undelete --key=${quoted(key)}`)),
+      html('p', {}, 'If it was deleted, this brings that one key back: ', html('code', {}, `garboard undelete --key=${quoted(key)}${prefix}`)),
     ];
   }
   const path = [resource, namespace, name].filter(Boolean).join('/');
   // Undeleting a namespace or a CRD by name would also revert all its objects, so those are selected by key.
   const byName =
     key.startsWith('/registry/') && /^(?!namespaces\/|customresourcedefinitions\.)[a-z][\w.-]*(\/[\w.:-]+){1,2}$/.test(path);
-  const prefix = controlPlane && controlPlane !== '/registry' ? ` --etcd-prefix=${quoted(controlPlane)}` : '';
   const target = (byName ? path : `--key=${quoted(key)}`) + prefix;
   const restoring = ({ revision }) =>
     html(

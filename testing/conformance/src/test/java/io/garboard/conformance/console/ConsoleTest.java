@@ -168,6 +168,9 @@ final class ConsoleTest {
             browser.open("object//registry/b/configmaps/shop/settings");
             assertThat(browser.await("#view", "garboard undelete"))
                     .contains("garboard undelete configmaps/shop/settings --etcd-prefix='/registry/b' --to-revision");
+
+            browser.open("object//registry/b/configmaps/shop/gone");
+            browser.await("#view", "--key='/registry/b/configmaps/shop/gone' --etcd-prefix='/registry/b'");
         }
     }
 
