@@ -174,10 +174,12 @@ final class UpstreamMonitor implements AutoCloseable {
         if (known == null) {
             return ASSUMED_STATUS;
         }
-        // No later status may ever end an election. Alarms stay, since one of them can be a migration's fence.
-        return known.getLeader() != 0
-                ? known
-                : known.toBuilder().setLeader(ASSUMED_STATUS.getLeader()).build();
+        // No later status may ever end an election or promote a learner. Alarms stay, since one can be a migration's
+        // fence.
+        return known.toBuilder()
+                .setLeader(known.getLeader() != 0 ? known.getLeader() : ASSUMED_STATUS.getLeader())
+                .setIsLearner(false)
+                .build();
     }
 
     private void logReachability(List<String> failures, boolean responded) {

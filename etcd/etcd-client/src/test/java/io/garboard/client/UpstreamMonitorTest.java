@@ -66,8 +66,10 @@ class UpstreamMonitorTest {
                             return true;
                         }))
                         .start();
-                StatusResponse electing =
-                        StatusResponse.newBuilder().setVersion("3.5.30").build();
+                StatusResponse electing = StatusResponse.newBuilder()
+                        .setVersion("3.5.30")
+                        .setIsLearner(true)
+                        .build();
                 FakeEtcd.Call call = etcd.calls.take();
                 for (; monitor.status().getVersion().isEmpty(); call = etcd.calls.take()) {
                     call.answer(electing);
@@ -77,6 +79,7 @@ class UpstreamMonitorTest {
                 call.refuse(EtcdError.PERMISSION_DENIED);
                 etcd.calls.take().refuse(EtcdError.PERMISSION_DENIED);
                 assertThat(monitor.hasLeader()).isTrue();
+                assertThat(monitor.status().getIsLearner()).isFalse();
                 assertThat(monitor.status().getVersion()).isEqualTo("3.5.30");
             } finally {
                 endpoints.close();
