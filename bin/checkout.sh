@@ -72,6 +72,8 @@ add_archive() {
   build_id=$(ls -lLn "$jar" "$dist/lib" "$home/lib/modules" 2>/dev/null | cksum | cut -d ' ' -f 1)
   cache=${GARBOARD_CACHE_DIR:-$dist/cache}
   if [ "$version" -ge 25 ]; then
+    # The JVM does not start with an AOT cache and an option of the older class archives.
+    case ${GARBOARD_JAVA_OPTS:-}${JAVA_TOOL_OPTIONS:-}${JDK_JAVA_OPTIONS:-}${_JAVA_OPTIONS:-} in *Xshare* | *Shared* | *DumpLoadedClassList*) return 0 ;; esac
     archive=$cache/classes-$version-$build_id.aot
     use="-XX:AOTCache=$archive -Xlog:aot=off -Xlog:cds=off"
     # Omit the training run's method profiles: they make C2 start sooner, and compile the startup code
