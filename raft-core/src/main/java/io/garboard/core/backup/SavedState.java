@@ -93,13 +93,9 @@ public final class SavedState implements Closeable {
         return open(path, bytes -> !skipHash, tempDir);
     }
 
-    /** Opens a snapshot, and verifies its SHA-256 if it has one. A copied database has none. */
+    /** Opens a snapshot, and verifies its SHA-256 unless it ends with a whole page, as a copied database does. */
     public static SavedState openVerifyingAnyHash(Path path) throws IOException {
-        return open(path, SavedState::hasDigest, Path.of(System.getProperty("java.io.tmpdir")));
-    }
-
-    private static boolean hasDigest(long fileBytes) {
-        return fileBytes % PAGE_MULTIPLE == DIGEST_BYTES;
+        return open(path, bytes -> bytes % PAGE_MULTIPLE != 0, Path.of(System.getProperty("java.io.tmpdir")));
     }
 
     private static SavedState open(Path path, LongPredicate verifiesAtSize, Path tempDir) throws IOException {
@@ -149,10 +145,10 @@ public final class SavedState implements Closeable {
     private static void checkDigest(Path path, Path content) throws IOException {
         try (FileChannel channel = FileChannel.open(content, StandardOpenOption.READ)) {
             long left = channel.size() - DIGEST_BYTES;
-            if (!hasDigest(channel.size())) {
+            if (left < 0 || channel.size() % PAGE_MULTIPLE != DIGEST_BYTES) {
                 throw new IOException(
                         path + " has no hash at its end: it is truncated, or was copied from a data directory; in"
-                                + " that case use snapshot restore --skip-hash-check");
+                                + " that case use --skip-hash-check. For snapshot export, restore it with that flag first");
             }
             MessageDigest sha256 = PageChunker.sha256();
             ByteBuffer buffer = ByteBuffer.allocate(CHUNK_BYTES);

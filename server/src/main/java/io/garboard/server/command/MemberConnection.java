@@ -160,8 +160,10 @@ final class MemberConnection {
     private @Nullable User login(EtcdctlSettings settings) throws IOException {
         String name = settings.text("user", user);
         // With a password of its own, a colon is part of the name, as in system:admin. A flag overrides both variables.
-        boolean hasPassword = user == null ? settings.text("password", password) != null : password != null;
-        if (name == null || (!hasPassword && name.contains(":"))) {
+        String own = user == null ? settings.text("password", password) : password;
+        // Earlier releases split ETCDCTL_USER regardless, so a script may give the password in both variables.
+        boolean isRepeated = password == null && name != null && name.endsWith(":" + own);
+        if (name == null || ((own == null || isRepeated) && name.contains(":"))) {
             return user(name);
         }
         password = settings.text("password", password);

@@ -58,6 +58,8 @@ class CommandLineTest {
             variables.putAll(Map.of("USER", "system:admin", "PASSWORD", "other"));
             etcdctl("get a");
             json("snapshot save saved.db");
+            variables.putAll(Map.of("USER", "root:" + password, "PASSWORD", password));
+            json("snapshot save saved.db");
             variables.putAll(Map.of("USER", "root", "PASSWORD", password));
             json("snapshot save saved.db");
             Value status = json("snapshot status saved.db");
@@ -81,10 +83,12 @@ class CommandLineTest {
         String saved = Files.readString(directory.resolve("saved.db"), ISO_8859_1);
         Files.writeString(directory.resolve("changed.db"), saved.replace("some-needle", "some-noodle"), ISO_8859_1);
         Files.writeString(directory.resolve("copied.db"), saved.substring(0, saved.length() - 32), ISO_8859_1);
+        Files.writeString(directory.resolve("cut.db"), saved.substring(0, saved.length() - 1), ISO_8859_1);
 
+        assertThat(error("snapshot status cut.db")).contains("truncated");
         assertThat(error("snapshot status changed.db")).contains("hash mismatch");
         assertThat(json("snapshot status copied.db")).isEqualTo(json("snapshot status saved.db"));
-        assertThat(error("snapshot export copied.db plain.db")).contains("snapshot restore --skip-hash-check");
+        assertThat(error("snapshot export copied.db plain.db")).contains("restore it with that flag first");
         json("snapshot restore --skip-hash-check copied.db --data-dir data");
         assertThat(at(json("snapshot export data plain.db"), "revision").getNumberValue())
                 .isEqualTo(2);
