@@ -48,7 +48,6 @@ final class ObjectHistory {
     ObjectResponse of(ByteString key) throws IOException, InterruptedException {
         KubernetesKey known = kubernetes.parse(key);
         ObjectResponse.Builder response = ObjectResponse.newBuilder()
-                .setControlPlane(known.controlPlane())
                 .setResource(known.resource())
                 .setNamespace(known.namespace())
                 .setName(known.name());

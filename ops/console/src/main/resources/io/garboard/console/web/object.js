@@ -48,9 +48,8 @@ export function object(page, key) {
   };
 }
 
-function shown(key, { control_plane: controlPlane, resource, namespace, name, secret, versions = [] }) {
-  // Without its prefix, a control plane below /registry would be taken for that one.
-  const prefix = controlPlane?.startsWith('/registry/') ? ` --etcd-prefix=${quoted(controlPlane)}` : '';
+function shown(key, { resource, namespace, name, secret, versions = [] }) {
+  const prefix = prefixFlag(key, resource, namespace, name);
   if (!versions.length) {
     return [
       html('p', {}, 'Object not found. Enter its full key, as in /registry/pods/default/web-0.'),
@@ -88,6 +87,15 @@ function shown(key, { control_plane: controlPlane, resource, namespace, name, se
         : [openable(version, kept[i + 1], i === 0, restoring(version))],
     ),
   ];
+}
+
+// Without its prefix, a control plane below /registry would be taken for that one.
+function prefixFlag(key, resource = '', namespace = '', name = '') {
+  // A custom resource is stored below its group, and Services and Endpoints below services.
+  const directories = /[./]|^(services|endpoints)$/.test(resource) ? 2 : 1;
+  const segments = directories + (namespace ? 1 : 0) + name.split('/').length;
+  const controlPlane = key.split('/').slice(0, -segments).join('/');
+  return controlPlane.startsWith('/registry/') ? ` --etcd-prefix=${quoted(controlPlane)}` : '';
 }
 
 // Shell quoting, so that a crafted key cannot inject a command.

@@ -171,6 +171,16 @@ final class ConsoleTest {
 
             browser.open("object//registry/b/configmaps/shop/gone");
             browser.await("#view", "--key='/registry/b/configmaps/shop/gone' --etcd-prefix='/registry/b'");
+
+            for (String directory : List.of("services/specs", "services/endpoints", "example.com/things", "minions")) {
+                for (String plane : List.of("/registry", "/registry/b")) {
+                    String key = plane + "/" + directory + "/shop/web";
+                    put(client, key, key);
+                    browser.open("object/" + key);
+                    assertThat(browser.await("#view", key).replaceFirst("(?s).*web( \\S+)? --to-revision.*", "$1"))
+                            .isEqualTo(plane.equals("/registry") ? "" : " --etcd-prefix='/registry/b'");
+                }
+            }
         }
     }
 
