@@ -145,8 +145,7 @@ public final class Garboard {
             MemberAssembly assembly = MemberAssembly.warmingUp(true);
             ServerConfig config = ConfigLoader.validate(ConfigLoader.parse(setup.flags(), Map.of()));
             return new ServerProcess(config, assembly, new HaltingFaultHandler(), out, startNanos).rehearse(server -> {
-                RehearsalRequests.send(
-                        setup, server.clientUrls().get(0), Integer.getInteger("garboard.rehearsal.rounds", 1));
+                RehearsalRequests.send(setup, server.clientUrls().get(0));
                 MemberAssembly.requestMembers(setup.peerUrl());
             });
         } catch (FlagException e) {

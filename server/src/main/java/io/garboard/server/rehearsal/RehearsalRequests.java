@@ -2,7 +2,6 @@ package io.garboard.server.rehearsal;
 
 import static com.google.protobuf.ByteString.copyFromUtf8;
 
-import com.google.common.util.concurrent.Futures;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import io.garboard.client.MemberClient;
@@ -33,106 +32,68 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
-import java.util.stream.IntStream;
 
-/** Sends typical requests of kube-apiserver, a kubelet and Prometheus, to train the JVM's class archive. */
+/** Sends typical requests of kube-apiserver, a kubelet and Prometheus, to train the JVM's CDS archive. */
 public final class RehearsalRequests {
-    private static final List<String> RESOURCES = List.of("secrets", "pods", "events", "leases");
+    private static final ByteString PREFIX = copyFromUtf8("/registry/");
+    private static final ByteString PREFIX_END = copyFromUtf8("/registry0");
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
     private static final long LEASE = 1;
 
     private final MemberClient client;
-    private final String resource;
-    private final String namespace;
 
-    private RehearsalRequests(MemberClient client, int round) {
+    private RehearsalRequests(MemberClient client) {
         this.client = client;
-        this.resource = RESOURCES.get(round % RESOURCES.size());
-        this.namespace = "/registry/" + resource + "/team-" + round;
     }
 
-    /**
-     * Sends the training requests to a member that was started with the flags of {@code setup}.
-     *
-     * @param rounds how often each resource connects anew and is written. One loads the classes, and method profiles need more
-     */
-    public static void send(RehearsalSetup setup, String clientUrl, int rounds) throws IOException {
-        List<ListenUrl> urls = List.of(ListenUrl.parse(clientUrl));
-        ExecutorService threads = Executors.newFixedThreadPool(RESOURCES.size());
-        try (MemberClient client = connect(setup, urls, 0)) {
-            RehearsalRequests requests = new RehearsalRequests(client, 0);
-            requests.call(
-                    LeaseGrpc.getLeaseGrantMethod(),
-                    LeaseGrantRequest.newBuilder().setID(LEASE).setTTL(86_400).build());
-            List<Future<Long>> revisions = IntStream.range(0, rounds * RESOURCES.size())
-                    .mapToObj(round -> threads.submit(() -> {
-                        try (MemberClient own = connect(setup, urls, round)) {
-                            return new RehearsalRequests(own, round).apiServer(rounds);
-                        }
-                    }))
-                    .toList();
-            CompactionRequest.Builder compaction =
-                    CompactionRequest.newBuilder().setPhysical(true);
-            for (Future<Long> revision : revisions) {
-                compaction.setRevision(Objects.requireNonNull(Futures.getChecked(revision, IOException.class)));
-            }
-            requests.call(KVGrpc.getCompactMethod(), compaction.build());
-        } finally {
-            threads.shutdownNow();
+    /** Sends the training requests to a member that was started with the flags of {@code setup}. */
+    public static void send(RehearsalSetup setup, String clientUrl) throws IOException {
+        UpstreamConfig config =
+                new UpstreamConfig(List.of(ListenUrl.parse(clientUrl)), new ClientTlsFiles(setup.clientTls()), null);
+        try (MemberClient client = new MemberClient(config, TIMEOUT)) {
+            new RehearsalRequests(client).apiServer();
         }
         for (String path : List.of("/health", "/livez", "/readyz", "/metrics")) {
             get(setup.metricsPort(), path);
         }
     }
 
-    private static MemberClient connect(RehearsalSetup setup, List<ListenUrl> urls, int round) throws IOException {
-        return new MemberClient(new UpstreamConfig(urls, new ClientTlsFiles(setup.clientTls(round)), null), TIMEOUT);
-    }
-
-    /** Lists a resource, and changes its objects under a watch. Returns a revision that it wrote. */
-    private long apiServer(int objects) throws IOException {
+    private void apiServer() throws IOException {
         call(MaintenanceGrpc.getStatusMethod(), StatusRequest.getDefaultInstance());
-        RangeRequest.Builder all = RangeRequest.newBuilder().setKey(key("/")).setRangeEnd(key("0"));
-        call(KVGrpc.getRangeMethod(), all.clone().setLimit(500).build());
-        ByteString first = key("/first");
-        long created = guarded(first, 0, put(first));
-        guarded(first, 0, put(first));
-        RequestOp delete = RequestOp.newBuilder()
-                .setRequestDeleteRange(DeleteRangeRequest.newBuilder().setKey(first))
-                .build();
-        watch(created, () -> {
-            for (int i = 0; i < objects; i++) {
-                ByteString key = key("/object-" + i);
-                guarded(key, guarded(key, 0, put(key)), put(key));
-                call(
-                        KVGrpc.getRangeMethod(),
-                        RangeRequest.newBuilder().setKey(key).build());
-            }
-            return guarded(first, created, delete);
-        });
+        call(
+                LeaseGrpc.getLeaseGrantMethod(),
+                LeaseGrantRequest.newBuilder().setID(LEASE).setTTL(600).build());
+        RangeRequest.Builder all = RangeRequest.newBuilder().setKey(PREFIX).setRangeEnd(PREFIX_END);
+        ByteString pod = copyFromUtf8("/registry/pods/default/a");
+        ByteString secret = copyFromUtf8("/registry/secrets/default/a");
+        long created = guarded(pod, 0, put(pod));
+        guarded(pod, 0, put(pod));
+        long updated = guarded(secret, guarded(secret, 0, put(secret)), put(secret));
+        call(KVGrpc.getRangeMethod(), RangeRequest.newBuilder().setKey(secret).build());
         call(
                 KVGrpc.getRangeMethod(),
                 all.clone().setLimit(500).setRevision(created).build());
         call(KVGrpc.getRangeMethod(), all.clone().setLimit(500).build());
         call(KVGrpc.getRangeMethod(), all.clone().setCountOnly(true).build());
         call(KVGrpc.getRangeMethod(), all.clone().setKeysOnly(true).build());
-        return created;
+        RequestOp delete = RequestOp.newBuilder()
+                .setRequestDeleteRange(DeleteRangeRequest.newBuilder().setKey(secret))
+                .build();
+        watch(updated, () -> guarded(secret, updated, delete));
+        call(
+                KVGrpc.getCompactMethod(),
+                CompactionRequest.newBuilder()
+                        .setRevision(updated)
+                        .setPhysical(true)
+                        .build());
     }
 
-    private ByteString key(String suffix) {
-        return copyFromUtf8(namespace + suffix);
-    }
-
-    private RequestOp put(ByteString key) {
+    private static RequestOp put(ByteString key) {
         return RequestOp.newBuilder()
                 .setRequestPut(PutRequest.newBuilder()
                         .setKey(key)
                         .setValue(ByteString.copyFrom(new byte[2048]))
-                        .setLease(resource.equals("events") ? LEASE : 0))
+                        .setLease(LEASE))
                 .build();
     }
 
@@ -161,12 +122,12 @@ public final class RehearsalRequests {
         private static final long serialVersionUID = 1;
     }
 
-    /** Watches from {@code revision}: receives its past event, runs {@code write}, and receives live events up to a deletion. */
+    /** Watches from {@code revision}: receives its past event, runs {@code write}, and receives the live event. */
     private void watch(long revision, Write write) throws IOException {
         WatchRequest request = WatchRequest.newBuilder()
                 .setCreateRequest(WatchCreateRequest.newBuilder()
-                        .setKey(key("/"))
-                        .setRangeEnd(key("0"))
+                        .setKey(PREFIX)
+                        .setRangeEnd(PREFIX_END)
                         .setStartRevision(revision)
                         .setPrevKv(true)
                         .setProgressNotify(true))
@@ -174,12 +135,10 @@ public final class RehearsalRequests {
         try {
             client.call(WatchGrpc.getWatchMethod().getFullMethodName(), request, message -> {
                 for (var event : WatchResponse.parseFrom(message).getEventsList()) {
-                    if (event.getKv().getVersion() == 0) {
+                    if (event.getKv().getModRevision() > revision) {
                         throw new WatchComplete();
                     }
-                    if (event.getKv().getModRevision() == revision) {
-                        var unused = write.run();
-                    }
+                    var unused = write.run();
                 }
             });
         } catch (WatchComplete e) {

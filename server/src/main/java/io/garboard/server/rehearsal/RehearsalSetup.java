@@ -64,10 +64,8 @@ public final class RehearsalSetup {
         return metricsPort;
     }
 
-    /** Most rounds present the RSA certificate, which is the kind that kubeadm issues. */
-    TlsConfig clientTls(int round) {
-        String name = round % 4 == 0 ? "client" : "server";
-        return TlsConfig.ofClient(file(name + ".crt"), file(name + ".key"), file("ca.crt"));
+    TlsConfig clientTls() {
+        return TlsConfig.ofClient(file("client.crt"), file("client.key"), file("ca.crt"));
     }
 
     private void write(String name, CertificateAuthority.Issued issued) throws IOException {

@@ -88,7 +88,6 @@ class HouseRules {
                             "KeyStoreKeyService",
                             "PluginChannel",
                             "MemberClient",
-                            "RehearsalRequests",
                             // Before the start, and the JVM's shutdown hook.
                             "WarmUp",
                             "Shutdown")
