@@ -49,6 +49,11 @@ final class Histories {
         unusedByHand = 1;
     }
 
+    /** The operator has set a restore, which makes one cluster however many machines have the setting. */
+    void restoredByOperator() {
+        unusedByHand = Math.max(unusedByHand, 1);
+    }
+
     /** Of a running member. */
     Id of(ManagedLife life) {
         life.member.membership().members().forEach(member -> memberIds.add(member.id()));

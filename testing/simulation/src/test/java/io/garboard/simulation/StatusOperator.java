@@ -188,7 +188,8 @@ final class StatusOperator {
                         .forEach(copy -> at.machine.disk.restore(copy.dir().root(), Map.of())));
             case SHORTEN_LIST, EXTEND_LIST -> remedies.listAll();
             case REMOVE_SETTINGS -> remedies.remove(words.group(1).split(" and ", -1));
-            case RESTORE_LINEAGE -> remedies.set(words.group(1), world.setups);
+            case RESTORE_LINEAGE ->
+                remedies.set(words.group(1), world.setups) && did(world.histories::restoredByOperator);
             case SUPERSEDE_LINEAGE -> remedies.supersede(at, words.group(1), words.group(2));
         };
     }
