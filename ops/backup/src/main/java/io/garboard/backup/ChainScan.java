@@ -42,8 +42,8 @@ public final class ChainScan {
             StoredLineage segment =
                     lineage.only(file -> file.isFull() ? file.compareTo(full) <= 0 : file.after() < next);
             List<BackupFile> chain = segment.newestChain();
-            List<String> warnings =
-                    segment.forkIn(chain).map(ChainScan::describeFork).stream().toList();
+            List<String> warnings = segment.forkIn(chain).map(second -> describeFork(segment, second)).stream()
+                    .toList();
             while (segment.forkIn(chain).isPresent()) {
                 chain = chain.subList(0, chain.size() - 1);
             }
@@ -54,9 +54,10 @@ public final class ChainScan {
         return segments;
     }
 
-    private static String describeFork(BackupFile second) {
+    private static String describeFork(StoredLineage segment, BackupFile second) {
         return "timeline " + second.timeline() + " has two series of change files after revision " + second.after()
-                + ", which are left out. To search one, move the other out of the store: see docs/backup-repair.md";
+                + ", which are left out. To search one, move the other out of the store: see docs/backup-repair.md."
+                + " They begin with " + String.join(" and ", segment.seriesStarts(second));
     }
 
     /**
@@ -90,6 +91,7 @@ public final class ChainScan {
                 return plan;
             } catch (UnreadableBackupException e) {
                 plan = plan.avoiding(e);
+                plan.lineage().requireSingleWriter(plan.chain());
             }
         }
     }

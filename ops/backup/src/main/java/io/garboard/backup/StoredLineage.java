@@ -172,12 +172,17 @@ public record StoredLineage(String timeline, List<BackupFile> files, List<Proof>
                     "timeline " + second.timeline() + " has two series of change files after revision " + second.after()
                             + ", as when a virtual machine is reverted with its memory. Restore an earlier revision,"
                             + " or move one series out of the store. They begin with",
-                    files.stream()
-                            .filter(file -> !file.isFull() && file.timeline().equals(second.timeline()))
-                            .filter(file -> file.afterIndex() == second.afterIndex())
-                            .map(BackupFile::name)
-                            .toList());
+                    seriesStarts(second));
         }
+    }
+
+    /** Returns the name of the first file of each series at a fork. */
+    List<String> seriesStarts(BackupFile second) {
+        return files.stream()
+                .filter(file -> !file.isFull() && file.timeline().equals(second.timeline()))
+                .filter(file -> file.afterIndex() == second.afterIndex())
+                .map(BackupFile::name)
+                .toList();
     }
 
     /**

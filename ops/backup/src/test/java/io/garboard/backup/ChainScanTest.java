@@ -87,7 +87,7 @@ class ChainScanTest {
         public void close() {}
     }
 
-    private static final class MemoryStorage implements BoltSieve.Storage {
+    static final class MemoryStorage implements BoltSieve.Storage {
         private volatile boolean closed;
         private ByteString bytes = ByteString.EMPTY;
 

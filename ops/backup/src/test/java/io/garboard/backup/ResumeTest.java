@@ -262,7 +262,26 @@ class ResumeTest {
         assertThat(segment.warnings())
                 .singleElement()
                 .asString()
-                .contains("two series of change files after revision 20");
+                .contains("two series of change files after revision 20", "_r25_after-20_", "_r30_after-20_");
+    }
+
+    @Test
+    void aScanPastADamagedFullBackupDoesNotCrossAFork() throws Exception {
+        SteppedWriter writer = new SteppedWriter(directory, store);
+        for (int revision : List.of(10, 20, 30, 50)) {
+            writer.save(revision, revision > 20 ? "new" : "a");
+        }
+        writer.pass(Duration.ofHours(1));
+        BackupFile damaged = writer.backUpNow(60);
+        writer.save(70);
+        addLostSeries(false);
+        store.files.get(damaged.name())[100] ^= 1;
+        RestorePlan segment =
+                ChainScan.segments(Catalog.read(store).heads().get(0)).get(0);
+
+        assertThatThrownBy(() -> ChainScan.read(
+                        store, segment, key -> true, ChainScanTest.MemoryStorage::new, (file, state, left) -> true))
+                .hasMessageContaining("two series of change files after revision 20");
     }
 
     @Test

@@ -2,7 +2,6 @@ package io.garboard.server.command;
 
 import io.garboard.backup.AmbiguousRestoreException;
 import io.garboard.backup.Catalog;
-import io.garboard.backup.ChainScan;
 import io.garboard.backup.StoredLineage;
 import io.garboard.etcd.rpc.ResponseHeader;
 import io.garboard.server.history.BackupSegment;
@@ -95,9 +94,7 @@ final class SourceFlags implements AutoCloseable {
             if (segments == null && backups.isGiven()) {
                 BackupStore opened = backups.open(pluginDir);
                 store = opened;
-                segments = ChainScan.segments(lineage(opened, cluster, selection)).stream()
-                        .<Segment>map(span -> new BackupSegment(opened, span, decryption, tempDir, observer))
-                        .toList();
+                segments = BackupSegment.of(opened, lineage(opened, cluster, selection), decryption, tempDir, observer);
             }
             return Objects.requireNonNullElse(segments, List.of());
         });

@@ -2,6 +2,7 @@ package io.garboard.server.history;
 
 import io.garboard.backup.ChainScan;
 import io.garboard.backup.RestorePlan;
+import io.garboard.backup.StoredLineage;
 import io.garboard.bolt.BoltSieve;
 import io.garboard.spi.backup.BackupStore;
 import io.garboard.undelete.history.ScratchFile;
@@ -10,6 +11,7 @@ import io.garboard.undelete.names.Selection;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.List;
 
 /** The revision history in one full backup and in the incremental backups up to the next full one. */
 public record BackupSegment(BackupStore store, RestorePlan span, SavedValues values, Path tempDir, Observer observer)
@@ -19,6 +21,16 @@ public record BackupSegment(BackupStore store, RestorePlan span, SavedValues val
         void remaining(long bytes);
 
         void warn(String text);
+    }
+
+    /** Returns the segments, newest first. Warns of forks at once, since a search past one scans no segment. */
+    public static List<Segment> of(
+            BackupStore store, StoredLineage lineage, SavedValues values, Path tempDir, Observer observer) {
+        List<RestorePlan> spans = ChainScan.segments(lineage);
+        spans.stream().flatMap(span -> span.warnings().stream()).distinct().forEach(observer::warn);
+        return spans.stream()
+                .<Segment>map(span -> new BackupSegment(store, span, values, tempDir, observer))
+                .toList();
     }
 
     @Override
@@ -40,7 +52,7 @@ public record BackupSegment(BackupStore store, RestorePlan span, SavedValues val
             return !listener.isDone();
         });
         observer.remaining(0);
-        read.warnings().forEach(observer::warn);
+        read.warnings().stream().skip(span.warnings().size()).forEach(observer::warn);
         scan.end();
     }
 
