@@ -146,9 +146,12 @@ public final class SavedState implements Closeable {
         try (FileChannel channel = FileChannel.open(content, StandardOpenOption.READ)) {
             long left = channel.size() - DIGEST_BYTES;
             if (left < 0 || channel.size() % PAGE_MULTIPLE != DIGEST_BYTES) {
-                throw new IOException(
-                        path + " has no hash at its end: it is truncated, or was copied from a data directory; in"
-                                + " that case use --skip-hash-check. For snapshot export, restore it with that flag first");
+                // A database has whole pages.
+                throw new IOException(path + " has no hash at its end: it is truncated"
+                        + (channel.size() % PAGE_MULTIPLE != 0
+                                ? ", or is no snapshot. Save or copy it again"
+                                : ", or was copied from a data directory; in that case use --skip-hash-check."
+                                        + " For snapshot export, restore it with that flag first"));
             }
             MessageDigest sha256 = PageChunker.sha256();
             ByteBuffer buffer = ByteBuffer.allocate(CHUNK_BYTES);

@@ -85,7 +85,7 @@ class CommandLineTest {
         Files.writeString(directory.resolve("copied.db"), saved.substring(0, saved.length() - 32), ISO_8859_1);
         Files.writeString(directory.resolve("cut.db"), saved.substring(0, saved.length() - 1), ISO_8859_1);
 
-        assertThat(error("snapshot status cut.db")).contains("truncated");
+        assertThat(error("snapshot status cut.db")).contains("truncated").doesNotContain("--skip-hash-check");
         assertThat(error("snapshot status changed.db")).contains("hash mismatch");
         assertThat(json("snapshot status copied.db")).isEqualTo(json("snapshot status saved.db"));
         assertThat(error("snapshot export copied.db plain.db")).contains("restore it with that flag first");
