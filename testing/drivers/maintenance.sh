@@ -11,15 +11,19 @@ pods() {
     -w fields 2>/dev/null | grep Count
 }
 
+revision() {
+  etcdctl --endpoints "https://${endpoints[$1]}" get any --consistency s -w fields 2>/dev/null | awk '$1 == "\"Revision\"" { print $3 }'
+}
+
 await_pods() {
   local end=$((SECONDS + 3600))
-  until [ "$(pods "$1")" = "$all_pods" ]; do
+  until [ "$(pods "$1")" = "$all_pods" ] && [ "$(revision "$1")" -ge "$last" ]; do
     kill -0 "${pids[$1]}" && [ $SECONDS -lt $end ] || return 1
     sleep 0.2
   done
 }
 
-# timed FUNCTION: prints its duration, and how often the first member fails a liveness probe with the chart's timeout meanwhile.
+# timed FUNCTION: prints its duration, and the first member's memory and failed liveness probes, with the chart's timeout.
 timed() {
   local prober TIMEFORMAT="$1: %1R s"
   while sleep 2; do curl -fs -m 15 -o /dev/null "${metrics[0]}/livez" || echo; done >"$dir/probes" &
@@ -53,9 +57,11 @@ catch_up() {
   await_pods 1
 }
 
-# A self-managed member would remove the learner, which its list omits.
-flags=${flags/ --self-managed/}
-all_pods=$(pods 0) || exit 1
+all_pods=$(pods 0) last=$(revision 0)
+[ -n "$all_pods" ] && [ -n "$last" ] || exit 1
 for operation in restart defragmentation backup restore; do timed $operation; done
 rm -rf "$dir/restored" "$dir/saved.db"
+# A self-managed member would remove the learner, which its list omits.
+flags=${flags/ --self-managed/}
+restart 2>/dev/null
 timed catch_up
