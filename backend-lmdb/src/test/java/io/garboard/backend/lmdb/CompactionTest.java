@@ -16,6 +16,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
@@ -63,11 +64,13 @@ class CompactionTest {
     @Test
     void losesNothingThatIsWrittenMeanwhile() throws Exception {
         ExecutorService threads = Executors.newSingleThreadExecutor();
-        try (StateMachineStorage storage = Opened.open(directory, EAGER)) {
+        try (LmdbStorage storage = (LmdbStorage) Opened.open(directory, EAGER)) {
             Opened.putRevisions(storage, 0, 60_000, 1000);
             Opened.deleteRevisions(storage, 0, 30_000);
             AtomicBoolean stop = new AtomicBoolean();
             CountDownLatch writing = new CountDownLatch(1);
+            // One batch for each step, since a copy gives up beside a writer that is as fast as the disk.
+            Semaphore batches = new Semaphore(0);
             Future<Long> written = threads.submit(() -> {
                 long next = 60_000;
                 while (!stop.get()) {
@@ -75,13 +78,15 @@ class CompactionTest {
                     Opened.deleteRevisions(storage, next - 10, next - 5);
                     next += 50;
                     writing.countDown();
+                    batches.acquire();
                 }
                 return next;
             });
             writing.await();
             Opened.put(storage, Opened.META, new byte[0], new byte[] {1});
-            long given = storage.reclaimSpace(1);
+            long given = storage.reclaimSpace(pace(256 << 10, stopped -> batches.release()), () -> false);
             stop.set(true);
+            batches.release();
             assertThat(given).isPositive();
             checkRows(storage, written.get());
         } finally {
@@ -259,10 +264,14 @@ class CompactionTest {
     }
 
     private static CopyPace pace(Rest rest) {
+        return pace(64 << 10, rest);
+    }
+
+    private static CopyPace pace(long stepBytes, Rest rest) {
         return new CopyPace() {
             @Override
             public long stepBytes() {
-                return 64 << 10;
+                return stepBytes;
             }
 
             @Override
