@@ -58,7 +58,7 @@ class HealthTest extends SelfManagedMembers {
 
     private final String console = "http://127.0.0.1:" + ServerProcess.somePort();
 
-    /** Faults hit the last member. The command and the console ask only the first, over mutual TLS. */
+    /** Faults hit the last member. The command and the console ask only the first; the command uses TLS. */
     private final String endpoint = "https://127.0.0.1:" + ServerProcess.somePort();
 
     private ServerProcess last;
@@ -124,8 +124,6 @@ class HealthTest extends SelfManagedMembers {
         flags.addAll(List.of(
                 "--quota-backend-bytes=" + (8 << 20),
                 "--bcrypt-cost=4",
-                "--client-cert-auth",
-                "--trusted-ca-file=" + certificates.path("ca.crt"),
                 "--cert-file=" + certificates.path("client.crt"),
                 "--key-file=" + certificates.path("client.key")));
         EncryptionFiles keys = new EncryptionFiles(directory);
@@ -144,22 +142,11 @@ class HealthTest extends SelfManagedMembers {
     }
 
     private void formCluster() throws Exception {
-        start(members.get(0));
         if (members.size() > 1) {
-            awaitListed("member_waiting", true);
-            assertThat(Tool.GARBOARD
-                            .run("status", "--endpoints=" + endpoint, "--cacert=" + certificates.path("ca.crt"))
-                            .exitCode())
-                    .as("without a certificate")
-                    .isEqualTo(1);
-            assertThat(Tool.GARBOARD
-                            .run("space", "--endpoints=" + members.get(0).endpoint())
-                            .err())
-                    .as("for gRPC")
-                    .contains("cannot connect");
-            for (ServerProcess member : members.subList(1, members.size())) {
-                start(member);
-            }
+            checkWaitingMember(members.get(0));
+        }
+        for (ServerProcess member : members) {
+            start(member);
         }
         awaitVoters(members.size());
         awaitBackup();
@@ -169,6 +156,24 @@ class HealthTest extends SelfManagedMembers {
                     && status.out().contains("backupAgeSeconds")
                     && status.out().contains("\"encrypted\":true");
         });
+    }
+
+    /** Only this start demands client certificates: beside the test's plain URLs, that raises client_port_open for good. */
+    private void checkWaitingMember(ServerProcess first) throws Exception {
+        List<String> mutualTls = List.of("--client-cert-auth", "--trusted-ca-file=" + certificates.path("ca.crt"));
+        ownFlags.get(first).addAll(mutualTls);
+        start(first);
+        awaitListed("member_waiting", true);
+        assertThat(Tool.GARBOARD
+                        .run("status", "--endpoints=" + endpoint, "--cacert=" + certificates.path("ca.crt"))
+                        .exitCode())
+                .as("without a certificate")
+                .isEqualTo(1);
+        assertThat(Tool.GARBOARD.run("space", "--endpoints=" + first.endpoint()).err())
+                .as("for gRPC")
+                .contains("cannot connect");
+        first.stop();
+        ownFlags.get(first).removeAll(mutualTls);
     }
 
     private void check(Case fault, Prometheus prometheus) throws Exception {
