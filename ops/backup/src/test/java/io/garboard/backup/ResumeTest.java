@@ -172,6 +172,18 @@ class ResumeTest {
                 .noneMatch(line -> line.startsWith("new"));
     }
 
+    /** Returns a full backup at revision 60, which follows a fork at revision 20. */
+    private BackupFile backUpAfterAFork(SteppedWriter writer) throws Exception {
+        for (int revision : List.of(10, 20, 30, 50)) {
+            writer.save(revision, revision > 20 ? "new" : "a");
+        }
+        writer.pass(Duration.ofHours(1));
+        BackupFile full = writer.backUpNow(60);
+        writer.save(70);
+        addLostSeries(false);
+        return full;
+    }
+
     /** Adds a series from revision 20 to 40 to the store, as if the writer had saved it and not noticed the revert. */
     private void addLostSeries(boolean endsWithFull) throws Exception {
         MemoryStore future = new MemoryStore();
@@ -204,13 +216,7 @@ class ResumeTest {
     @Test
     void theFallbackFromADamagedFullBackupDoesNotCrossAFork() throws Exception {
         SteppedWriter writer = new SteppedWriter(directory, store);
-        for (int revision : List.of(10, 20, 30, 50)) {
-            writer.save(revision, revision > 20 ? "new" : "a");
-        }
-        writer.pass(Duration.ofHours(1));
-        BackupFile damaged = writer.backUpNow(60);
-        writer.save(70);
-        addLostSeries(false);
+        BackupFile damaged = backUpAfterAFork(writer);
         RestorePlan newest = writer.plan(NEWEST);
 
         assertThatThrownBy(() -> ChainReader.withFallback(store, newest, plan -> {
@@ -268,13 +274,7 @@ class ResumeTest {
     @Test
     void aScanPastADamagedFullBackupDoesNotCrossAFork() throws Exception {
         SteppedWriter writer = new SteppedWriter(directory, store);
-        for (int revision : List.of(10, 20, 30, 50)) {
-            writer.save(revision, revision > 20 ? "new" : "a");
-        }
-        writer.pass(Duration.ofHours(1));
-        BackupFile damaged = writer.backUpNow(60);
-        writer.save(70);
-        addLostSeries(false);
+        BackupFile damaged = backUpAfterAFork(writer);
         store.files.get(damaged.name())[100] ^= 1;
         RestorePlan segment =
                 ChainScan.segments(Catalog.read(store).heads().get(0)).get(0);
