@@ -1,5 +1,6 @@
 package io.garboard.backup;
 
+import io.garboard.config.ErrorText;
 import io.garboard.core.task.MemberThreads;
 import io.garboard.core.task.Poller;
 import java.io.IOException;
@@ -57,8 +58,7 @@ final class BackupLoop implements AutoCloseable {
 
     /** Returns the error of the last step, or an empty string if it succeeded. */
     String error() {
-        String error = lastError;
-        return error.isEmpty() ? "" : name + ": " + error.replaceFirst("^[\\w.]*\\.(IO|Outage)Exception: ", "");
+        return lastError;
     }
 
     long failures() {
@@ -73,10 +73,11 @@ final class BackupLoop implements AutoCloseable {
         } catch (IOException | RuntimeException | OutOfMemoryError e) {
             // An OutOfMemoryError is retried: clients can briefly exhaust direct memory. A full heap exits the JVM.
             failures.incrementAndGet();
-            if (!closed && !e.toString().equals(lastError)) {
+            String error = name + ": " + ErrorText.of(e);
+            if (!closed && !error.equals(lastError)) {
                 LOG.error("backup: {} failed, retrying: {}", name, e.toString());
             }
-            lastError = e.toString();
+            lastError = error;
             pauseMillis = Math.min(Math.max(2 * pauseMillis, BACKOFF_MIN_MILLIS), BACKOFF_MAX_MILLIS);
         }
         return pauseMillis;

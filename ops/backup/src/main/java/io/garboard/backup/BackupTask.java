@@ -1,5 +1,6 @@
 package io.garboard.backup;
 
+import io.garboard.config.ErrorText;
 import io.garboard.core.command.BackupTimeline;
 import io.garboard.core.service.PendingChanges;
 import io.garboard.spi.backup.BackupStore;
@@ -119,7 +120,7 @@ public final class BackupTask implements AutoCloseable {
             return fulls.request().get();
         } catch (ExecutionException e) {
             Throwable cause = e.getCause();
-            throw new IOException(cause == null ? e.toString() : String.valueOf(cause.getMessage()), cause);
+            throw new IOException(ErrorText.of(cause == null ? e : cause), cause);
         }
     }
 

@@ -1,5 +1,6 @@
 package io.garboard.backup;
 
+import io.garboard.config.ErrorText;
 import io.garboard.core.backup.Workspace.NoSpaceException;
 import io.garboard.encryption.config.KeyServices;
 import io.garboard.spi.backup.BackupStore;
@@ -73,7 +74,7 @@ public final class Evidence {
         try {
             return call.run();
         } catch (IOException | RuntimeException e) {
-            throw new OutageException(String.valueOf(e.getMessage()), e);
+            throw new OutageException(ErrorText.of(e), e);
         }
     }
 

@@ -1,6 +1,7 @@
 package io.garboard.backup;
 
 import com.google.protobuf.ByteString;
+import io.garboard.config.ErrorText;
 import io.garboard.etcd.rpc.HashKVResponse;
 import io.garboard.spi.backup.BackupStore;
 import java.io.IOException;
@@ -156,7 +157,7 @@ public final class TestRestore {
             expected = null;
             outage = null;
         } catch (IOException | RuntimeException e) {
-            outage = e instanceof OutageException known ? known : new OutageException(e.toString(), e);
+            outage = e instanceof OutageException known ? known : new OutageException(ErrorText.of(e), e);
             sinceOutage.begin(clock.instant());
             outagePause = Duration.between(now, clock.instant()).multipliedBy(OUTAGE_PAUSE_FACTOR);
             throw outage;

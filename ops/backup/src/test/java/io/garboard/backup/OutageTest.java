@@ -27,6 +27,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
@@ -179,6 +180,23 @@ class OutageTest implements TestRestore.Restorer {
             }
         }
         return passed;
+    }
+
+    @ParameterizedTest
+    @CsvSource({"STORE_ERROR, HTTP 503", "STORE_DENIES, permission denied", "STORE_THROWS, a plug-in's bug"})
+    void aPostponedTestNamesTheCauseInWords(Faults.Way way, String cause) throws Exception {
+        int after = 0;
+        do {
+            run.now = run.now.plus(CONFIG.testEvery());
+            task.tests.step();
+            faults.arm(way, after++, FOR_GOOD);
+            try {
+                task.tests.step();
+            } catch (OutageException e) {
+                assertThat(e).hasMessageContaining(cause).hasMessageNotContaining("Exception");
+            }
+        } while (faults.heal() && check());
+        assertThat(after).as("the fault has struck").isGreaterThan(2);
     }
 
     @Test
