@@ -11,12 +11,14 @@ import io.garboard.core.service.KvTarget;
 import io.garboard.core.service.RequestContext;
 import java.time.InstantSource;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.ThreadLocalRandom;
@@ -42,8 +44,15 @@ public final class TrafficMonitor {
     private static final int FLOWS_SHOWN = 500;
     private static final int SLOW_SHOWN = 100;
 
+    /** Stands for the clients of the flows beyond the limits, so that each operation's total stays right. */
+    private static final Caller OTHERS = new Caller("(others)", "", Set.of());
+
     /** The values by which requests are grouped. {@code directory} is the key prefix from {@link KvTarget}. */
     record FlowKey(String operation, ByteString directory, Caller caller) {
+
+        private static FlowKey others(String operation) {
+            return new FlowKey(operation, ByteString.EMPTY, OTHERS);
+        }
 
         private Flow named(KubernetesPrefixes kubernetes) {
             KubernetesKey key = kubernetes.parseDirectory(directory);
@@ -134,13 +143,12 @@ public final class TrafficMonitor {
         // The period in which the request was sampled may have been reported already.
         Map<FlowKey, Sum> sums = Objects.requireNonNullElse(current, period).sums;
         Sum sum = sums.get(flowKey);
-        if (sum == null && sums.size() < FLOWS_MAX) {
-            sum = sums.computeIfAbsent(flowKey, added -> new Sum());
+        if (sum == null) {
+            sum = sums.computeIfAbsent(
+                    sums.size() < FLOWS_MAX ? flowKey : FlowKey.others(target.operation()), added -> new Sum());
         }
-        if (sum != null) {
-            sum.requests.add(period.sampleInterval);
-            sum.nanos.add((now - startedNanos) * period.sampleInterval);
-        }
+        sum.requests.add(period.sampleInterval);
+        sum.nanos.add((now - startedNanos) * period.sampleInterval);
         if (now - startedNanos > SLOW_NANOS) {
             synchronized (slow) {
                 slow.addFirst(new Slow(clock.millis(), flowKey, now - startedNanos));
@@ -186,18 +194,37 @@ public final class TrafficMonitor {
         }
     }
 
+    /** Returns the busiest flows, and then the sum of all others for each operation. */
     private List<Flow> flows(Period period) {
         Map<Flow, Flow.Builder> flows = new HashMap<>();
-        period.sums.forEach((flowKey, sum) -> {
-            Flow named = flowKey.named(kubernetes);
-            Flow.Builder flow = flows.computeIfAbsent(named, Flow::toBuilder);
-            flow.setRequests(flow.getRequests() + sum.requests.sum())
-                    .setTotalMicros(flow.getTotalMicros() + TimeUnit.NANOSECONDS.toMicros(sum.nanos.sum()));
-        });
+        period.sums.forEach((flowKey, sum) -> add(
+                flows, flowKey.named(kubernetes), sum.requests.sum(), TimeUnit.NANOSECONDS.toMicros(sum.nanos.sum())));
+        List<Flow> shown = new ArrayList<>();
+        Map<Flow, Flow.Builder> others = new HashMap<>();
+        for (Flow flow : busiestFirst(flows)) {
+            if (shown.size() < FLOWS_SHOWN && !flow.getClient().equals(OTHERS.name())) {
+                shown.add(flow);
+            } else {
+                add(
+                        others,
+                        FlowKey.others(flow.getOperation()).named(kubernetes),
+                        flow.getRequests(),
+                        flow.getTotalMicros());
+            }
+        }
+        shown.addAll(busiestFirst(others));
+        return shown;
+    }
+
+    private static void add(Map<Flow, Flow.Builder> flows, Flow named, long requests, long micros) {
+        Flow.Builder flow = flows.computeIfAbsent(named, Flow::toBuilder);
+        flow.setRequests(flow.getRequests() + requests).setTotalMicros(flow.getTotalMicros() + micros);
+    }
+
+    private static List<Flow> busiestFirst(Map<Flow, Flow.Builder> flows) {
         return flows.values().stream()
                 .map(Flow.Builder::build)
                 .sorted(Comparator.comparingLong(Flow::getRequests).reversed())
-                .limit(FLOWS_SHOWN)
                 .toList();
     }
 }

@@ -21,10 +21,13 @@ import io.garboard.etcd.rpc.RequestOp;
 import io.garboard.etcd.rpc.TxnRequest;
 import io.garboard.etcd.wire.PutResponse;
 import java.time.Instant;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class TrafficMonitorTest {
 
@@ -136,6 +139,25 @@ class TrafficMonitorTest {
         pass(2);
         // 2,000 samples or so: a fifth off is more than eight times their spread.
         assertThat(traffic.poll().getFlows(0).getRequests()).isBetween(80_000L, 120_000L);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {500, 501, 3_000, 12_000})
+    void theFlowsAddUpToAllRequests(int namespaces) {
+        traffic.poll();
+        for (int i = 0; i < namespaces; i++) {
+            PutRequest put = PutRequest.newBuilder()
+                    .setKey(key("/registry/pods/ns" + i + "/a"))
+                    .build();
+            kv.put(by("api", ""), put, ResponseCallback.ignore());
+        }
+        pass(2);
+        List<Flow> flows = traffic.poll().getFlowsList();
+        assertThat(flows.stream().mapToLong(Flow::getRequests).sum()).isEqualTo(namespaces);
+        assertThat(flows.stream()
+                        .filter(flow -> !flow.getClient().equals("api"))
+                        .map(TrafficMonitorTest::text))
+                .isEqualTo(namespaces > 500 ? List.of("put   (others) " + (namespaces - 500)) : List.of());
     }
 
     @Test
