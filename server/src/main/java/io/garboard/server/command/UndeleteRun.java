@@ -19,6 +19,7 @@ import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** Plans, confirms and writes an undelete. It holds the past state, so it can retry even after a compaction. */
 final class UndeleteRun {
@@ -214,10 +215,10 @@ final class UndeleteRun {
         }
         List<Step> results = plan;
         if (!options.dryRun() && writes > 0) {
-            if (!options.yes()
-                    && !ask(
-                            "Write " + writes + (writes == 1 ? " key" : " keys") + " to the live cluster? [y/N] ",
-                            "(?i)y|yes")) {
+            String answer = options.yes()
+                    ? "yes"
+                    : ask("Write " + writes + (writes == 1 ? " key" : " keys") + " to the live cluster? [y/N] ");
+            if (answer == null || !answer.matches("(?i)y|yes")) {
                 throw new IOException((writes(done.steps()) == 0 ? "nothing" : "nothing more")
                         + " was written: answer yes, or give --yes");
             }
@@ -250,20 +251,28 @@ final class UndeleteRun {
             sleep(RETRY_PAUSE);
             return true;
         }
-        return !options.yes()
-                && ask(
-                        "This command holds the old versions of the blocked keys. Resolve the reasons and press Enter, or type q to quit: ",
-                        "");
+        if (options.yes()) {
+            return false;
+        }
+        String answer = ask(
+                "This command holds the old versions of the blocked keys. Resolve the reasons and press Enter, or type q to quit: ");
+        // Quitting may discard the last copy, so an unclear answer is asked for again. Only once, or yes(1) would loop.
+        if (answer != null && !answer.matches("(?i)|q|quit")) {
+            answer = ask("Press Enter alone to try again. Any other answer quits: ");
+        }
+        return "".equals(answer);
     }
 
-    private boolean ask(String question, String consent) throws IOException {
+    /** Returns null at the end of the input. */
+    private @Nullable String ask(String question) throws IOException {
         output.out().print(question);
         output.out().flush();
         String answer = input.readLine();
         if (answer == null) {
             output.line("");
+            return null;
         }
-        return answer != null && answer.strip().matches(consent);
+        return answer.strip();
     }
 
     private static long writes(List<Step> plan) {

@@ -40,19 +40,22 @@ class UndeleteTest {
         return "{\"kind\":\"" + kind + "\",\"metadata\":{},\"data\":{\"password\":\"" + value + "\"}}";
     }
 
-    /** With a small heap, and no input. */
     private Process start(List<String> flags, String... arguments) throws IOException {
+        return startTyping("", flags, arguments);
+    }
+
+    /** With a small heap. */
+    private Process startTyping(String input, List<String> flags, String... arguments) throws IOException {
         List<String> command = new ArrayList<>(GarboardCommand.withOptions(List.of("-Xmx56m")));
         command.addAll(List.of(arguments));
         command.addAll(flags);
         ProcessBuilder builder = new ProcessBuilder(command);
         // A cold JVM on a busy machine takes longer than the default to connect and log in.
         builder.environment().put("ETCDCTL_DIAL_TIMEOUT", "60s");
-        Process process = builder.redirectErrorStream(true)
+        return builder.redirectErrorStream(true)
+                .redirectInput(Files.writeString(directory.resolve("in"), input).toFile())
                 .redirectOutput(directory.resolve("out").toFile())
                 .start();
-        process.getOutputStream().close();
-        return process;
     }
 
     private String run(int exitCode, List<String> flags, String... arguments) throws Exception {
@@ -247,6 +250,28 @@ class UndeleteTest {
                         "--snapshot",
                         snapshot))
                 .contains("intact at revision 4");
+    }
+
+    /** Each dot stands for Enter. The last row is what yes(1) types, which must not keep the command running. */
+    @Test
+    void oneWrongAnswerDoesNotDiscardTheOldVersions() throws Exception {
+        try (ServerProcess etcd = ServerProcess.launch(ServerKind.ETCD);
+                EtcdClient client = etcd.connect()) {
+            put(client, SECRET, object("Secret", ""));
+            new Etcdctl(etcd.endpoint()).insist("del", SECRET);
+            List<String> flags = List.of("--etcd-prefix=/k8s", "--endpoints=" + etcd.endpoint());
+            for (String row : List.of("y..q.. 1", "..Q.. 2", "y.y.y.y.y.y. 0")) {
+                String[] inputAndRetries = row.split(" ", -1);
+                assertThat(startTyping(inputAndRetries[0].replace('.', '\n'), flags, "undelete", "secrets")
+                                .waitFor())
+                        .isOne();
+                assertThat(Files.readAllLines(directory.resolve("out")))
+                        .as(row)
+                        .anyMatch(line -> line.contains("1 of 1 keys are blocked"))
+                        .filteredOn(line -> line.contains("Nothing has changed"))
+                        .hasSize(Integer.parseInt(inputAndRetries[1]));
+            }
+        }
     }
 
     @Test
