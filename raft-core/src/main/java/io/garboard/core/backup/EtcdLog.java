@@ -34,7 +34,7 @@ final class EtcdLog implements EtcdWal.EntryConsumer {
 
     static EtcdLog read(Path directory, long appliedIndex) throws IOException {
         EtcdLog log = new EtcdLog(appliedIndex);
-        var unused = new EtcdWal(directory).read(appliedIndex, log);
+        var unused = EtcdWal.of(directory).read(appliedIndex, log);
         return log;
     }
 

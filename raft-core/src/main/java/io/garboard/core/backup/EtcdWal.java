@@ -66,8 +66,16 @@ final class EtcdWal {
 
     private final List<Path> segments;
 
-    EtcdWal(Path dataDirectory) throws IOException {
-        Path directory = dataDirectory.resolve("member").resolve("wal");
+    /** Opens the WAL in a data directory. */
+    static EtcdWal of(Path dataDirectory) throws IOException {
+        return new EtcdWal(directoryIn(dataDirectory));
+    }
+
+    static Path directoryIn(Path dataDirectory) {
+        return dataDirectory.resolve("member").resolve("wal");
+    }
+
+    EtcdWal(Path directory) throws IOException {
         segments = files(directory, ".wal");
         if (segments.isEmpty()) {
             throw new IOException("there is no WAL in " + directory + ": if etcd ran with --wal-dir, copy its files"

@@ -40,16 +40,30 @@ public final class StoppedEtcd {
      * @throws IOException if the database is missing or may lack writes, or if etcd is running
      */
     static Path database(Path directory) throws IOException {
+        return database(directory, EtcdWal.directoryIn(directory));
+    }
+
+    /** Opens the database of an etcd that ran with {@code --wal-dir}, after the checks of {@link #database(Path)}. */
+    public static SavedState openChecked(Path directory, Path walDirectory) throws IOException {
+        return new SavedState(directory, BoltFile.open(database(directory, walDirectory)));
+    }
+
+    public static boolean hasWal(Path walDirectory) throws IOException {
+        return Files.isDirectory(walDirectory)
+                && !EtcdWal.files(walDirectory, ".wal").isEmpty();
+    }
+
+    private static Path database(Path directory, Path walDirectory) throws IOException {
         Path database = databaseIn(directory);
         if (!Files.isRegularFile(database)) {
             throw new IOException(directory + " is neither an etcd data directory nor a snapshot file");
         }
         // Check that etcd is stopped. A shared lock also works in a read-only directory.
-        lock(directory, true).close();
+        lock(directory, new EtcdWal(walDirectory), true).close();
         try (BoltFile file = BoltFile.open(database)) {
             long applied = applied(file);
             EtcdWalTail tail = new EtcdWalTail(applied);
-            var unused = new EtcdWal(directory).read(applied, tail);
+            var unused = new EtcdWal(walDirectory).read(applied, tail);
             if (!tail.isIn(file)) {
                 throw new IOException(
                         "the database in " + directory + " has entries up to " + applied + " of "
@@ -70,12 +84,12 @@ public final class StoppedEtcd {
      * lock: closing any descriptor of that file releases it.
      */
     public static Closeable lock(Path directory) throws IOException {
-        return lock(directory, false);
+        return lock(directory, EtcdWal.of(directory), false);
     }
 
-    private static Closeable lock(Path directory, boolean shared) throws IOException {
-        FileChannel segment = FileChannel.open(
-                new EtcdWal(directory).newestSegment(), shared ? StandardOpenOption.READ : StandardOpenOption.WRITE);
+    private static Closeable lock(Path directory, EtcdWal wal, boolean shared) throws IOException {
+        FileChannel segment =
+                FileChannel.open(wal.newestSegment(), shared ? StandardOpenOption.READ : StandardOpenOption.WRITE);
         if (segment.tryLock(0, Long.MAX_VALUE, shared) == null) {
             segment.close();
             throw new IOException("etcd is running in " + directory + ": stop it first, or use snapshot save");
@@ -94,13 +108,13 @@ public final class StoppedEtcd {
             EtcdLog log = EtcdLog.read(directory, state.appliedIndex());
             List<byte[]> commands = log.commands(state.rows(Tables.AUTH_ROLES));
             List<ClusterMember> members = EtcdMembership.read(directory, state.members(), state.appliedIndex());
-            return new Log(new EtcdWal(directory).identity(), members, log.last(), log.term(), commands);
+            return new Log(EtcdWal.of(directory).identity(), members, log.last(), log.term(), commands);
         }
     }
 
     /** Returns the cluster and member ids from the WAL's header. Also works while etcd is running. */
     public static WalIdentity identity(Path directory) throws IOException {
-        return new EtcdWal(directory).identity();
+        return EtcdWal.of(directory).identity();
     }
 
     private static long applied(BoltFile database) throws IOException {

@@ -3,6 +3,7 @@ package io.garboard.server.command;
 import io.garboard.backup.Catalog;
 import io.garboard.backup.RestorePlan;
 import io.garboard.core.backup.SavedState;
+import io.garboard.core.backup.StoppedEtcd;
 import io.garboard.core.datadir.DataDir;
 import io.garboard.lifecycle.restore.BackupRestoration;
 import io.garboard.lifecycle.restore.StoppedDirectory;
@@ -119,7 +120,7 @@ final class ExportCommand implements Callable<Integer> {
         Path volume = Objects.requireNonNull(target.toAbsolutePath().getParent());
         DataDir stopped = DataDirectory.at(source, walDir);
         if (!backups.isGiven() && !(Files.isDirectory(source) && DirState.isGarboards(stopped))) {
-            try (SavedState state = SavedState.open(source, false, volume)) {
+            try (SavedState state = openSnapshotOrEtcd(source, volume)) {
                 if (Files.isDirectory(source) && state.voters() > 1) {
                     output.warn(StoppedMemberReader.ONE_OF_SEVERAL);
                 }
@@ -146,6 +147,17 @@ final class ExportCommand implements Callable<Integer> {
                 return write(state, target);
             }
         }
+    }
+
+    private SavedState openSnapshotOrEtcd(Path source, Path volume) throws IOException {
+        if (walDir != null && Files.isDirectory(source)) {
+            if (StoppedEtcd.hasWal(walDir)) {
+                return StoppedEtcd.openChecked(source, walDir);
+            }
+            output.warn("there is no WAL in " + walDir + ", so the one in " + source.resolve("member/wal")
+                    + " is used. If that is a stale copy, the last writes may be missing: check --wal-dir");
+        }
+        return SavedState.open(source, false, volume);
     }
 
     private long write(SavedState state, Path target) throws IOException {

@@ -172,6 +172,42 @@ class WayBackTest {
         }
     }
 
+    @Test
+    void anEtcdsSeparateWalIsChecked() throws Exception {
+        Path wal = directory.resolve("wal");
+        String flag = "--wal-dir=" + wal;
+        try (ServerProcess etcd = ServerProcess.launch(ServerKind.ETCD, flag, "--backend-batch-interval=1h")) {
+            String data = etcd.dataDirectory().toString();
+            Path usual = etcd.dataDirectory().resolve("member/wal");
+            etcd.stop();
+            Tool.GARBOARD.output("snapshot", "export", data, directory + "/stopped.db", flag);
+
+            // A stale copy must not stand in for the WAL that has the acknowledged write.
+            assertThat(new ProcessBuilder("cp", "-r", wal.toString(), usual.toString())
+                            .start()
+                            .waitFor())
+                    .isZero();
+            etcd.start();
+            new Etcdctl(etcd.endpoint()).insist("put", "key", "later");
+            assertThat(Tool.GARBOARD
+                            .run("snapshot", "export", data, directory + "/stale.db", flag)
+                            .err())
+                    .contains("etcd is running");
+            etcd.kill();
+            assertThat(Tool.GARBOARD
+                            .run("snapshot", "export", data, directory + "/stale.db", flag)
+                            .err())
+                    .contains("not shut down cleanly");
+            assertThat(directory.resolve("stale.db")).doesNotExist();
+
+            assertThat(Tool.GARBOARD
+                            .run("snapshot", "export", data, directory + "/moved.db", flag + "-moved")
+                            .err())
+                    .contains("so the one in " + usual);
+            assertThat(directory.resolve("moved.db")).exists();
+        }
+    }
+
     /** etcd's quota counts the file's size. A size of 0 stands for a mix. */
     @ParameterizedTest
     @ValueSource(ints = {100, 1_400, 2_100, 3_000, 4_200, 8_300, 33_000, 140_000, 0})
