@@ -1,6 +1,7 @@
 package io.garboard.backup;
 
 import com.google.protobuf.ByteString;
+import io.garboard.config.ErrorText;
 import io.garboard.core.backup.Restore;
 import io.garboard.core.backup.SavedState;
 import io.garboard.core.backup.Workspace;
@@ -162,7 +163,7 @@ final class BackupDownload implements AutoCloseable {
                     try {
                         out.write(buffer, 0, length);
                     } catch (IOException e) {
-                        throw new OutageException("cannot write " + local + ": " + e.getMessage(), e);
+                        throw new OutageException("cannot write " + local + ": " + ErrorText.of(e), e);
                     }
                 }
             }

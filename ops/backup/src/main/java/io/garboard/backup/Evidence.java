@@ -1,6 +1,5 @@
 package io.garboard.backup;
 
-import io.garboard.config.ErrorText;
 import io.garboard.core.backup.Workspace.NoSpaceException;
 import io.garboard.encryption.config.KeyServices;
 import io.garboard.spi.backup.BackupStore;
@@ -74,7 +73,7 @@ public final class Evidence {
         try {
             return call.run();
         } catch (IOException | RuntimeException e) {
-            throw new OutageException(ErrorText.of(e), e);
+            throw OutageException.of(e);
         }
     }
 

@@ -1,5 +1,6 @@
 package io.garboard.backup;
 
+import io.garboard.config.ErrorText;
 import io.garboard.core.command.BackupTimeline;
 import io.garboard.spi.backup.BackupStore;
 import java.io.IOException;
@@ -69,14 +70,14 @@ public record RestoreRecord(long revision, String id) {
         try (BackupStore.NewFile file = store.create(name)) {
             file.commit();
         } catch (IOException e) {
-            throw new IOException("a restore must write to the backup store, which fails: " + e.getMessage(), e);
+            throw new IOException("a restore must write to the backup store, which fails: " + ErrorText.of(e), e);
         }
         try {
             store.delete(name);
         } catch (IOException e) {
             // A store that forbids deletion can still be restored from.
             LoggerFactory.getLogger(RestoreRecord.class)
-                    .warn("cannot delete the empty file {}: {}", name, e.getMessage());
+                    .warn("cannot delete the empty file {}: {}", name, ErrorText.of(e));
         }
     }
 }

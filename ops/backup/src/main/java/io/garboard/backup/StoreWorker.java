@@ -1,5 +1,6 @@
 package io.garboard.backup;
 
+import io.garboard.config.ErrorText;
 import io.garboard.spi.deadline.TimedCalls;
 import java.io.Closeable;
 import java.io.IOException;
@@ -58,7 +59,7 @@ final class StoreWorker implements Closeable {
             throw new IOException(failure + "the stream is closed");
         }
         if (failed != null) {
-            throw new IOException(failure + failed.getMessage(), failed);
+            throw new IOException(failure + ErrorText.of(failed), failed);
         }
         try {
             return worker.call(timeout.multipliedBy(timeoutFactor), IOException.class, call);

@@ -157,7 +157,7 @@ public final class TestRestore {
             expected = null;
             outage = null;
         } catch (IOException | RuntimeException e) {
-            outage = e instanceof OutageException known ? known : new OutageException(ErrorText.of(e), e);
+            outage = e instanceof OutageException known ? known : OutageException.of(e);
             sinceOutage.begin(clock.instant());
             outagePause = Duration.between(now, clock.instant()).multipliedBy(OUTAGE_PAUSE_FACTOR);
             throw outage;
@@ -224,7 +224,7 @@ public final class TestRestore {
                 fail(
                         timeline,
                         "revision " + revision + " cannot be restored from "
-                                + wanted.full().name() + ": " + e.getMessage());
+                                + wanted.full().name() + ": " + ErrorText.of(e));
             }
             return;
         }

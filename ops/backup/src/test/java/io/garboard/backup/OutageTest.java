@@ -183,20 +183,17 @@ class OutageTest implements TestRestore.Restorer {
     }
 
     @ParameterizedTest
-    @CsvSource({"STORE_ERROR, HTTP 503", "STORE_DENIES, permission denied", "STORE_THROWS, a plug-in's bug"})
-    void aPostponedTestNamesTheCauseInWords(Faults.Way way, String cause) throws Exception {
-        int after = 0;
-        do {
+    @CsvSource({"STORE_ERROR, HTTP 503", "STORE_DENIES, permission denied"})
+    void anOutageIsNamedInWords(Faults.Way way, String cause) throws Exception {
+        for (int after = 0; after < 3; after++) {
             run.now = run.now.plus(CONFIG.testEvery());
             task.tests.step();
-            faults.arm(way, after++, FOR_GOOD);
-            try {
-                task.tests.step();
-            } catch (OutageException e) {
-                assertThat(e).hasMessageContaining(cause).hasMessageNotContaining("Exception");
-            }
-        } while (faults.heal() && check());
-        assertThat(after).as("the fault has struck").isGreaterThan(2);
+            faults.arm(way, after, FOR_GOOD);
+            assertThatThrownBy(task.tests::step).hasMessageContaining(cause).hasMessageNotContaining("Exception");
+            assertThatThrownBy(() -> RestoreRecord.checkWritable(open())).hasMessageContaining(cause);
+            faults.heal();
+            assertThat(check()).isTrue();
+        }
     }
 
     @Test

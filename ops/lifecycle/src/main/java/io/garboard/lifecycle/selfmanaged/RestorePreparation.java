@@ -1,5 +1,6 @@
 package io.garboard.lifecycle.selfmanaged;
 
+import io.garboard.config.ErrorText;
 import io.garboard.core.datadir.DataDir;
 import io.garboard.core.datadir.Name;
 import io.garboard.core.datadir.Swap;
@@ -137,7 +138,7 @@ public final class RestorePreparation {
             failure = null;
         } catch (IOException e) {
             long now = nanoClock.getAsLong();
-            failure = waits(restore, String.valueOf(e.getMessage()));
+            failure = waits(restore, ErrorText.of(e));
             retryNanos = now + Math.max(RETRY_NANOS, PAUSE_FACTOR * (now - began));
             cancel();
         }

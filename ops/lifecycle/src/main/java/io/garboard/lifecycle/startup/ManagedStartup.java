@@ -1,5 +1,6 @@
 package io.garboard.lifecycle.startup;
 
+import io.garboard.config.ErrorText;
 import io.garboard.core.cluster.ClusterMember;
 import io.garboard.core.datadir.DataDir;
 import io.garboard.core.datadir.Markers;
@@ -170,7 +171,7 @@ public final class ManagedStartup implements Waiter<Startup.Plan> {
             return plan;
         } catch (IOException e) {
             log.set(new Waiting(
-                    Reason.DISK, "the data directory cannot be used, and is tried again: " + e.getMessage()));
+                    Reason.DISK, "the data directory cannot be used, and is tried again: " + ErrorText.of(e)));
             status = status.toBuilder().clearCandidateId().build();
             return null;
         }
@@ -360,7 +361,7 @@ public final class ManagedStartup implements Waiter<Startup.Plan> {
                 });
                 return new Startup.Plan(policy.backend(true), startup.baseSettings(), newClusterIdentity());
             } catch (IOException e) {
-                restoreFailure = "the restore failed, and will be tried again: " + e.getMessage();
+                restoreFailure = "the restore failed, and will be tried again: " + ErrorText.of(e);
                 restoreRetryNanos = nanoClock.getAsLong() + RETRY_NANOS;
             }
         }
