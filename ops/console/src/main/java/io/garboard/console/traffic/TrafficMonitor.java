@@ -43,6 +43,8 @@ public final class TrafficMonitor {
     private static final int FLOWS_MAX = 10_000;
     private static final int FLOWS_SHOWN = 500;
     private static final int SLOW_SHOWN = 100;
+    private static final Comparator<Flow> BUSIEST_FIRST =
+            Comparator.comparingLong(Flow::getRequests).reversed();
 
     /** Stands for the clients of the flows beyond the limits, so that each operation's total stays right. */
     private static final Caller OTHERS = new Caller("(others)", "", Set.of());
@@ -55,7 +57,9 @@ public final class TrafficMonitor {
         }
 
         private Flow named(KubernetesPrefixes kubernetes) {
-            KubernetesKey key = kubernetes.parseDirectory(directory);
+            KubernetesKey key = caller.equals(OTHERS)
+                    ? new KubernetesKey("", OTHERS.name(), OTHERS.name(), "")
+                    : kubernetes.parseDirectory(directory);
             return Flow.newBuilder()
                     .setOperation(operation)
                     .setResource(key.resource())
@@ -194,7 +198,7 @@ public final class TrafficMonitor {
         }
     }
 
-    /** Returns the busiest flows, and then the sum of all others for each operation. */
+    /** Returns the busiest flows, and the sum of all others for each operation. */
     private List<Flow> flows(Period period) {
         Map<Flow, Flow.Builder> flows = new HashMap<>();
         period.sums.forEach((flowKey, sum) -> add(
@@ -213,6 +217,7 @@ public final class TrafficMonitor {
             }
         }
         shown.addAll(busiestFirst(others));
+        shown.sort(BUSIEST_FIRST);
         return shown;
     }
 
@@ -224,7 +229,7 @@ public final class TrafficMonitor {
     private static List<Flow> busiestFirst(Map<Flow, Flow.Builder> flows) {
         return flows.values().stream()
                 .map(Flow.Builder::build)
-                .sorted(Comparator.comparingLong(Flow::getRequests).reversed())
+                .sorted(BUSIEST_FIRST)
                 .toList();
     }
 }

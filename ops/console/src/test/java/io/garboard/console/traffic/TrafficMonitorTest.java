@@ -154,10 +154,12 @@ class TrafficMonitorTest {
         pass(2);
         List<Flow> flows = traffic.poll().getFlowsList();
         assertThat(flows.stream().mapToLong(Flow::getRequests).sum()).isEqualTo(namespaces);
+        assertThat(flows).extracting(flow -> -flow.getRequests()).isSorted();
         assertThat(flows.stream()
                         .filter(flow -> !flow.getClient().equals("api"))
                         .map(TrafficMonitorTest::text))
-                .isEqualTo(namespaces > 500 ? List.of("put   (others) " + (namespaces - 500)) : List.of());
+                .isEqualTo(
+                        namespaces > 500 ? List.of("put (others) (others) (others) " + (namespaces - 500)) : List.of());
     }
 
     @Test
