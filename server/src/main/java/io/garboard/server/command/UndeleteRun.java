@@ -215,12 +215,10 @@ final class UndeleteRun {
         }
         List<Step> results = plan;
         if (!options.dryRun() && writes > 0) {
-            String answer = options.yes()
-                    ? "yes"
-                    : ask("Write " + writes + (writes == 1 ? " key" : " keys") + " to the live cluster? [y/N] ");
-            if (answer == null || !answer.matches("(?i)y|yes")) {
+            if (!options.yes() && !confirm(writes)) {
                 throw new IOException((writes(done.steps()) == 0 ? "nothing" : "nothing more")
-                        + " was written: answer yes, or give --yes");
+                        + " was written: answer yes, or give --yes. To restore the same state, add --to-revision "
+                        + past.revision());
             }
             results = write(plan);
             report.result(plan, results);
@@ -244,6 +242,15 @@ final class UndeleteRun {
             output.warn(String.valueOf(e.getMessage()));
             return writer.withRestBlocked(plan);
         }
+    }
+
+    private boolean confirm(long writes) throws IOException {
+        String answer = ask("Write " + writes + (writes == 1 ? " key" : " keys") + " to the live cluster? [y/N] ");
+        // After a wait, a compaction may have removed every other copy.
+        if (answer != null && mayRetry() && !answer.matches("(?i)y|yes|n|no")) {
+            answer = ask("Type y to write. Any other answer quits, and discards the old versions: ");
+        }
+        return answer != null && answer.matches("(?i)y|yes");
     }
 
     private boolean awaitRetry() throws IOException {

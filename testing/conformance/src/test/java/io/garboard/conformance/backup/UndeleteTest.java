@@ -16,6 +16,7 @@ import io.garboard.etcd.rpc.AlarmRequest;
 import io.garboard.etcd.rpc.AlarmType;
 import io.garboard.etcd.rpc.PutRequest;
 import java.io.IOException;
+import java.io.Writer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -44,8 +45,14 @@ class UndeleteTest {
         return startTyping("", flags, arguments);
     }
 
-    /** With a small heap. */
     private Process startTyping(String input, List<String> flags, String... arguments) throws IOException {
+        return command(flags, arguments)
+                .redirectInput(Files.writeString(directory.resolve("in"), input).toFile())
+                .start();
+    }
+
+    /** With a small heap. */
+    private ProcessBuilder command(List<String> flags, String... arguments) {
         List<String> command = new ArrayList<>(GarboardCommand.withOptions(List.of("-Xmx56m")));
         command.addAll(List.of(arguments));
         command.addAll(flags);
@@ -53,9 +60,7 @@ class UndeleteTest {
         // A cold JVM on a busy machine takes longer than the default to connect and log in.
         builder.environment().put("ETCDCTL_DIAL_TIMEOUT", "60s");
         return builder.redirectErrorStream(true)
-                .redirectInput(Files.writeString(directory.resolve("in"), input).toFile())
-                .redirectOutput(directory.resolve("out").toFile())
-                .start();
+                .redirectOutput(directory.resolve("out").toFile());
     }
 
     private String run(int exitCode, List<String> flags, String... arguments) throws Exception {
@@ -271,6 +276,20 @@ class UndeleteTest {
                         .filteredOn(line -> line.contains("Nothing has changed"))
                         .hasSize(Integer.parseInt(inputAndRetries[1]));
             }
+
+            Process asking = command(flags, "undelete", "secrets").start();
+            try {
+                Await.until(PATIENCE, etcd::logTail, () -> Files.readString(directory.resolve("out"))
+                        .contains("press Enter"));
+                put(client, "/k8s/namespaces/shop", object("Namespace", ""));
+                try (Writer input = asking.outputWriter()) {
+                    input.write("\n\ny\n");
+                }
+                assertThat(asking.waitFor()).as("after Enter twice").isZero();
+            } finally {
+                asking.destroyForcibly();
+            }
+            assertThat(get(new Etcdctl(etcd.endpoint()), SECRET)).contains("Secret");
         }
     }
 
