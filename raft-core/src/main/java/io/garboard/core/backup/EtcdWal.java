@@ -78,8 +78,8 @@ final class EtcdWal {
     EtcdWal(Path directory) throws IOException {
         segments = files(directory, ".wal");
         if (segments.isEmpty()) {
-            throw new IOException("there is no WAL in " + directory + ": if etcd ran with --wal-dir, copy its files"
-                    + " there; or start etcd, and use snapshot save");
+            throw new IOException("there is no WAL in " + directory + ": if etcd ran with --wal-dir, give that flag to"
+                    + " snapshot export, or stop etcd and copy its files there; or start etcd, and use snapshot save");
         }
     }
 

@@ -45,6 +45,10 @@ public final class StoppedEtcd {
 
     /** Opens the database of an etcd that ran with {@code --wal-dir}, after the checks of {@link #database(Path)}. */
     public static SavedState openChecked(Path directory, Path walDirectory) throws IOException {
+        // Either of two WALs may be the stale one.
+        if (hasWal(EtcdWal.directoryIn(directory))) {
+            var unused = database(directory);
+        }
         return new SavedState(directory, BoltFile.open(database(directory, walDirectory)));
     }
 

@@ -205,6 +205,14 @@ class WayBackTest {
                             .err())
                     .contains("so the one in " + usual);
             assertThat(directory.resolve("moved.db")).exists();
+
+            // Nor may an outdated flag hide the WAL that has since moved into the directory.
+            Path stale = Files.move(usual, directory.resolve("stale"));
+            Files.move(wal, usual);
+            assertThat(Tool.GARBOARD
+                            .run("snapshot", "export", data, directory + "/stale.db", "--wal-dir=" + stale)
+                            .err())
+                    .contains("not shut down cleanly");
         }
     }
 
