@@ -217,7 +217,7 @@ final class UndeleteRun {
         if (!options.dryRun() && writes > 0) {
             if (!options.yes() && !confirm(writes)) {
                 throw new IOException((writes(done.steps()) == 0 ? "nothing" : "nothing more")
-                        + " was written: answer yes, or give --yes. To restore the same state, add --to-revision "
+                        + " was written: answer yes, or give --yes. This plan is for --to-revision "
                         + past.revision());
             }
             results = write(plan);
@@ -246,8 +246,8 @@ final class UndeleteRun {
 
     private boolean confirm(long writes) throws IOException {
         String answer = ask("Write " + writes + (writes == 1 ? " key" : " keys") + " to the live cluster? [y/N] ");
-        // After a wait, a compaction may have removed every other copy.
-        if (answer != null && mayRetry() && !answer.matches("(?i)y|yes|n|no")) {
+        // A compaction may have removed every other copy. After a wait, an empty answer may be a second Enter.
+        if (answer != null && !answer.matches("(?i)y|yes|n|no") && (mayRetry() || !answer.isEmpty())) {
             answer = ask("Type y to write. Any other answer quits, and discards the old versions: ");
         }
         return answer != null && answer.matches("(?i)y|yes");

@@ -277,6 +277,8 @@ class UndeleteTest {
                         .hasSize(Integer.parseInt(inputAndRetries[1]));
             }
 
+            assertThat(directory.resolve("out")).content().containsOnlyOnce("Press Enter alone");
+
             Process asking = command(flags, "undelete", "secrets").start();
             try {
                 Await.until(PATIENCE, etcd::logTail, () -> Files.readString(directory.resolve("out"))
