@@ -78,7 +78,7 @@ final class EtcdWal {
     EtcdWal(Path directory) throws IOException {
         segments = files(directory, ".wal");
         if (segments.isEmpty()) {
-            throw new IOException("there is no WAL in " + directory + ": if etcd ran with --wal-dir, give that flag to"
+            throw new IOException("there is no WAL in " + directory + ": if etcd ran with --wal-dir, give its value to"
                     + " snapshot export, or stop etcd and copy its files there; or start etcd, and use snapshot save");
         }
     }

@@ -54,6 +54,7 @@ final class EtcdWalTail implements EtcdWal.EntryConsumer {
     private long txnBytes;
     private long lastIndex;
     private boolean missing;
+    private boolean reachesApplied;
 
     EtcdWalTail(long appliedIndex) {
         this.appliedIndex = appliedIndex;
@@ -63,6 +64,7 @@ final class EtcdWalTail implements EtcdWal.EntryConsumer {
     @Override
     public void accept(EtcdWal.Entry entry) throws IOException {
         lastIndex = entry.index();
+        reachesApplied |= entry.index() >= appliedIndex;
         if (missing || entry.index() <= appliedIndex || !entry.isRequest()) {
             return;
         }
@@ -91,6 +93,7 @@ final class EtcdWalTail implements EtcdWal.EntryConsumer {
     /** A snapshot beyond the log was received from the leader. The database lacks it until etcd has installed it. */
     @Override
     public void snapshot(LogPosition position) {
+        reachesApplied |= position.index() >= appliedIndex;
         if (position.index() > Math.max(appliedIndex, lastIndex)) {
             lastIndex = position.index();
             missing = true;
@@ -101,6 +104,10 @@ final class EtcdWalTail implements EtcdWal.EntryConsumer {
         txns.add(txn);
         txnBytes += txn.getSerializedSize();
         missing |= txns.size() > TXNS_MAX || txnBytes > TXN_BYTES_MAX;
+    }
+
+    boolean reachesApplied() {
+        return reachesApplied;
     }
 
     long lastIndex() {

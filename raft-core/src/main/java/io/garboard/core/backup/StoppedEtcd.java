@@ -71,9 +71,13 @@ public final class StoppedEtcd {
             if (!tail.isIn(file)) {
                 throw new IOException(
                         "the database in " + directory + " has entries up to " + applied + " of "
-                                + tail.lastIndex()
+                                + tail.lastIndex() + " in " + walDirectory
                                 + ", because etcd was not shut down cleanly: start it once more, and stop it"
                                 + " with SIGTERM. If this error stays, as it can with etcd 3.4, put any key before you stop it");
+            }
+            if (!tail.reachesApplied() && !hasWal(EtcdWal.directoryIn(directory))) {
+                throw new IOException("the WAL in " + walDirectory + " ends before the database does, so it is stale or"
+                        + " another member's, and the last writes may be missing: check --wal-dir");
             }
         }
         return database;

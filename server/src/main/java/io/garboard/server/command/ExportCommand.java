@@ -155,7 +155,7 @@ final class ExportCommand implements Callable<Integer> {
                 return StoppedEtcd.openChecked(source, walDir);
             }
             output.warn("there is no WAL in " + walDir + ", so the one in " + source.resolve("member/wal")
-                    + " is used. If that is a stale copy, the last writes may be missing: check --wal-dir");
+                    + " is tried. If that is a stale copy, the last writes may be missing: check --wal-dir");
         }
         return SavedState.open(source, false, volume);
     }

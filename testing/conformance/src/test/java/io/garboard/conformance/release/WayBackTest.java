@@ -213,6 +213,14 @@ class WayBackTest {
                             .run("snapshot", "export", data, directory + "/stale.db", "--wal-dir=" + stale)
                             .err())
                     .contains("not shut down cleanly");
+
+            Files.move(usual, wal);
+            etcd.start();
+            etcd.stop();
+            assertThat(Tool.GARBOARD
+                            .run("snapshot", "export", data, directory + "/stale.db", "--wal-dir=" + stale)
+                            .err())
+                    .contains("writes may be missing");
         }
     }
 
