@@ -305,7 +305,7 @@ class KubeadmClusterTest extends SelfManagedMembers {
             member.deleteData();
             start(member);
         }
-        members.forEach(member -> awaitReadyz(member, "list every member"));
+        members.forEach(member -> awaitReadyz(member, "list every remaining member"));
         configure("");
         awaitVoters(3);
         assertThat(keys(members.get(2))).containsExactly("k");
