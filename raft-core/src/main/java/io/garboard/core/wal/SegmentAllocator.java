@@ -159,6 +159,10 @@ final class SegmentAllocator {
         run(() -> {
             try {
                 disk.delete(file);
+                // In a power cut, btrfs can keep a later deletion and lose this one, which leaves a gap in the WAL.
+                if (options.fsync()) {
+                    disk.fsyncDirectory(directory);
+                }
             } catch (IOException e) {
                 LOG.warn("cannot delete old WAL segment {}: {}", file, e.toString());
             }

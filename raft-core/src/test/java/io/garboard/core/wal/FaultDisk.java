@@ -42,6 +42,13 @@ public final class FaultDisk implements Disk {
         void applyTo(NavigableMap<Path, Inode> names);
     }
 
+    private record Deletion(Path file) implements NameChange {
+        @Override
+        public void applyTo(NavigableMap<Path, Inode> names) {
+            names.remove(file);
+        }
+    }
+
     private final NavigableMap<Path, Inode> names = new TreeMap<>();
     private final NavigableMap<Path, Inode> durableNames = new TreeMap<>();
     private final List<NameChange> unforcedNames = new ArrayList<>();
@@ -86,7 +93,12 @@ public final class FaultDisk implements Disk {
         forcesLeft = Integer.MAX_VALUE;
         forcesToStop = Integer.MAX_VALUE;
         int kept = random.nextInt(unforcedNames.size() + 1);
-        unforcedNames.subList(0, kept).forEach(change -> change.applyTo(durableNames));
+        for (NameChange change : unforcedNames.subList(0, kept)) {
+            // btrfs can keep a later deletion and lose an earlier one.
+            if (!(change instanceof Deletion) || random.nextBoolean()) {
+                change.applyTo(durableNames);
+            }
+        }
         unforcedNames.clear();
         names.clear();
         names.putAll(durableNames);
@@ -216,7 +228,7 @@ public final class FaultDisk implements Disk {
 
     @Override
     public synchronized void delete(Path file) {
-        change(all -> all.remove(file));
+        change(new Deletion(file));
     }
 
     private void change(NameChange change) {
