@@ -64,6 +64,11 @@ public final class DataDirectory implements AutoCloseable {
             for (Name part : List.of(Name.WAL, Name.STORAGE, Name.SNAP)) {
                 createOwnerOnly(dir.path(part));
             }
+            // The previous process may have died between deleting a marker and the fsync. A power cut must not bring
+            // that marker back after this process has acted on its absence.
+            for (Name part : List.of(Name.MEMBER, Name.WAL, Name.SNAP)) {
+                dir.disk().fsyncDirectory(dir.path(part));
+            }
             return new DataDirectory(dir, lockFile);
         } catch (IOException e) {
             lockFile.close();
