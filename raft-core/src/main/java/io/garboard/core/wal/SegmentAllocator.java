@@ -2,6 +2,7 @@ package io.garboard.core.wal;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayDeque;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -31,6 +32,8 @@ final class SegmentAllocator {
     private final Path directory;
     private final WalOptions options;
     private final Executor background;
+    /** The segments to delete, oldest first. Confined to the executor. */
+    private final ArrayDeque<Path> obsolete = new ArrayDeque<>();
 
     private int lastNumber;
     private @Nullable Blank ready;
@@ -154,19 +157,31 @@ final class SegmentAllocator {
         }
     }
 
-    /** Deletes the file in the background, since deleting a large file can be slow. */
+    /** Deletes the file in the background, since deleting a large file can be slow. Pass the oldest file first. */
     void delete(Path file) {
         run(() -> {
-            try {
-                disk.delete(file);
-                // In a power cut, btrfs can keep a later deletion and lose this one, which leaves a gap in the WAL.
+            obsolete.addLast(file);
+            deleteObsolete();
+        });
+    }
+
+    /** Stops at the first failure, because deleting a later segment would leave a gap in the WAL. */
+    private void deleteObsolete() {
+        try {
+            while (!obsolete.isEmpty()) {
+                disk.delete(obsolete.getFirst());
+                // In a power cut, btrfs can keep a later deletion and lose this one.
                 if (options.fsync()) {
                     disk.fsyncDirectory(directory);
                 }
-            } catch (IOException e) {
-                LOG.warn("cannot delete old WAL segment {}: {}", file, e.toString());
+                obsolete.removeFirst();
             }
-        });
+        } catch (IOException e) {
+            LOG.warn(
+                    "cannot delete old WAL segment {}, later ones are kept until a retry succeeds: {}",
+                    obsolete.getFirst(),
+                    e.toString());
+        }
     }
 
     private synchronized void run(Runnable task) {

@@ -56,6 +56,7 @@ public final class FaultDisk implements Disk {
 
     private long bytesMax = Long.MAX_VALUE;
     private boolean forceFails;
+    private boolean nextDeletionFails;
     private int forcesLeft = Integer.MAX_VALUE;
     private int forcesToStop = Integer.MAX_VALUE;
     private int forces;
@@ -71,6 +72,11 @@ public final class FaultDisk implements Disk {
 
     public synchronized void failForces() {
         forceFails = true;
+    }
+
+    /** A copy-on-write file system that is full can refuse a deletion. */
+    synchronized void failNextDeletion() {
+        nextDeletionFails = true;
     }
 
     /** So many forces work, the ones after fail until the process or the machine ends. */
@@ -227,7 +233,11 @@ public final class FaultDisk implements Disk {
     }
 
     @Override
-    public synchronized void delete(Path file) {
+    public synchronized void delete(Path file) throws IOException {
+        if (nextDeletionFails) {
+            nextDeletionFails = false;
+            throw new IOException("No space left on device");
+        }
         change(new Deletion(file));
     }
 

@@ -230,6 +230,29 @@ class WalCrashTest {
     }
 
     @Test
+    void aFailedDeletionLeavesNoGap() throws IOException {
+        WriteAheadLog log = fixture.create();
+        for (int i = 1; i <= 60; i++) {
+            log.append(List.of(entry(i, 1, 700)), state(1, 0), true);
+        }
+        fixture.disk.failNextDeletion();
+        log.dropBelow(50);
+        fixture.disk.killProcess();
+        assertThat(fixture.open().lastIndex()).isEqualTo(60);
+    }
+
+    @Test
+    void aFailedDeletionIsRetriedWithTheNextOne() throws IOException {
+        WriteAheadLog log = fixture.create();
+        log.append(entries(1, 3, 1, 50), state(1, 0), true);
+        fixture.disk.failNextDeletion();
+        log.reset(new LogPosition(100, 7), state(8, 100));
+        assertThat(fixture.disk.segments(DIRECTORY)).hasSize(2);
+        log.reset(new LogPosition(200, 8), state(8, 200));
+        assertThat(fixture.disk.segments(DIRECTORY)).hasSize(1);
+    }
+
+    @Test
     void aSegmentThatLostItsEndIsRefusedIfAnotherFollows() throws IOException {
         WriteAheadLog log = fixture.create();
         for (int i = 1; i <= 60; i++) {
