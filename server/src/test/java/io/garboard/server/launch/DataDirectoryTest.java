@@ -3,11 +3,18 @@ package io.garboard.server.launch;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.garboard.core.datadir.DataDir;
 import io.garboard.core.datadir.Name;
+import io.garboard.core.wal.Disk;
+import io.garboard.core.wal.FileDisk;
 import java.io.IOException;
+import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -52,6 +59,24 @@ class DataDirectoryTest {
         try (DataDirectory data = DataDirectory.open(DataDirectory.at(directory, null))) {
             assertThat(data.dir().wal().resolve("segment")).exists();
         }
+    }
+
+    @Test
+    void openingFsyncsEveryDirectoryThatHoldsMarkers() throws Exception {
+        Set<Object> fsynced = new HashSet<>();
+        Disk disk = (Disk) Proxy.newProxyInstance(
+                Disk.class.getClassLoader(), new Class<?>[] {Disk.class}, (proxy, method, arguments) -> {
+                    if (method.getName().equals("fsyncDirectory")) {
+                        fsynced.add(arguments[0]);
+                    }
+                    return method.invoke(new FileDisk(), arguments);
+                });
+        DataDir dir = DataDir.of(disk, directory, null);
+        Files.createDirectories(dir.path(Name.RESTORE));
+        DataDirectory.open(dir).close();
+        assertThat(Stream.of(Name.INCOMPLETE, Name.SUPERSEDED, Name.INSTALL, Name.STAGED, Name.SWITCHING))
+                .allSatisfy(
+                        marker -> assertThat(fsynced).contains(dir.path(marker).getParent()));
     }
 
     @Test
