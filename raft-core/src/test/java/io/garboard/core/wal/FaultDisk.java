@@ -56,7 +56,7 @@ public final class FaultDisk implements Disk {
 
     private long bytesMax = Long.MAX_VALUE;
     private boolean forceFails;
-    private boolean nextDeletionFails;
+    private @Nullable Path undeletable;
     private int forcesLeft = Integer.MAX_VALUE;
     private int forcesToStop = Integer.MAX_VALUE;
     private int forces;
@@ -74,9 +74,9 @@ public final class FaultDisk implements Disk {
         forceFails = true;
     }
 
-    /** A copy-on-write file system that is full can refuse a deletion. */
-    synchronized void failNextDeletion() {
-        nextDeletionFails = true;
+    /** A copy-on-write file system that is full can refuse a deletion. Null ends the fault. */
+    synchronized void refuseDeletion(@Nullable Path file) {
+        undeletable = file;
     }
 
     /** So many forces work, the ones after fail until the process or the machine ends. */
@@ -234,8 +234,7 @@ public final class FaultDisk implements Disk {
 
     @Override
     public synchronized void delete(Path file) throws IOException {
-        if (nextDeletionFails) {
-            nextDeletionFails = false;
+        if (file.equals(undeletable)) {
             throw new IOException("No space left on device");
         }
         change(new Deletion(file));

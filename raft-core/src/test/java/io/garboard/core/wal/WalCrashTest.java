@@ -235,8 +235,10 @@ class WalCrashTest {
         for (int i = 1; i <= 60; i++) {
             log.append(List.of(entry(i, 1, 700)), state(1, 0), true);
         }
-        fixture.disk.failNextDeletion();
+        List<Path> segments = fixture.disk.segments(DIRECTORY);
+        fixture.disk.refuseDeletion(segments.get(1));
         log.dropBelow(50);
+        assertThat(fixture.disk.segments(DIRECTORY)).isEqualTo(segments.subList(1, segments.size()));
         fixture.disk.killProcess();
         assertThat(fixture.open().lastIndex()).isEqualTo(60);
     }
@@ -245,9 +247,10 @@ class WalCrashTest {
     void aFailedDeletionIsRetriedWithTheNextOne() throws IOException {
         WriteAheadLog log = fixture.create();
         log.append(entries(1, 3, 1, 50), state(1, 0), true);
-        fixture.disk.failNextDeletion();
+        fixture.disk.refuseDeletion(fixture.disk.segments(DIRECTORY).get(0));
         log.reset(new LogPosition(100, 7), state(8, 100));
         assertThat(fixture.disk.segments(DIRECTORY)).hasSize(2);
+        fixture.disk.refuseDeletion(null);
         log.reset(new LogPosition(200, 8), state(8, 200));
         assertThat(fixture.disk.segments(DIRECTORY)).hasSize(1);
     }

@@ -69,7 +69,7 @@ public final class DataDirectory implements AutoCloseable {
             for (Name part : List.of(Name.MEMBER, Name.WAL, Name.SNAP)) {
                 dir.disk().fsyncDirectory(dir.path(part));
             }
-            if (dir.has(Name.RESTORE)) {
+            if (Files.isDirectory(dir.path(Name.RESTORE))) {
                 dir.disk().fsyncDirectory(dir.path(Name.RESTORE));
             }
             return new DataDirectory(dir, lockFile);
