@@ -3,6 +3,7 @@ package io.garboard.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.garboard.core.raft.LeadershipMove;
+import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
@@ -31,6 +32,33 @@ class SimulationTest {
         simulation.run(() -> LastingFault.liveWithACutLinkAndAHungFsync(simulation, new SplittableRandom(1)));
 
         assertThat(simulation.moves.get(LeadershipMove.BROKEN_LINK)).isOne();
+    }
+
+    /** The slow member reaches everybody too, but would soon have to hand over again. */
+    @Test
+    void aMoveForABrokenLinkPassesOverASlowDisk() {
+        Simulation simulation = withoutFaults(5);
+
+        simulation.run(() -> {
+            SplittableRandom random = new SplittableRandom(1);
+            long leader = simulation.leader(random);
+            List<Long> followers =
+                    simulation.voters().stream().filter(id -> id != leader).toList();
+            SimulatedMember slow = simulation.member(followers.get(0));
+            slow.disk.setForceNanos(80_000_000);
+            simulation.network.cut(followers.get(1), leader);
+
+            assertThat(simulation.runUntil(() -> !leads(simulation, leader), 10_000_000_000L))
+                    .isTrue();
+            assertThat(simulation.runUntil(
+                            () -> followers.stream().anyMatch(id -> leads(simulation, id)), 10_000_000_000L))
+                    .isTrue();
+            assertThat(simulation.leader(random)).isIn(followers.subList(2, 4));
+        });
+    }
+
+    private static boolean leads(Simulation simulation, long id) {
+        return simulation.lifeOf(id).node().node().leadership().isLeader();
     }
 
     private static Simulation withoutFaults(int voters) {

@@ -16,6 +16,7 @@ import io.garboard.core.peer.wire.PeerResponse;
 import io.garboard.core.raft.LogPosition;
 import io.garboard.core.raft.MemberProgress;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -73,7 +74,11 @@ public final class LinkMonitor {
         List<Long> voters = new ArrayList<>();
         List<Long> heard = new ArrayList<>();
         List<Long> silent = new ArrayList<>();
-        for (MemberProgress member : node.status().progress()) {
+        // The first voter that qualifies becomes the successor. One with a slow disk lags, so it comes last.
+        List<MemberProgress> byMatch = node.status().progress().stream()
+                .sorted(Comparator.comparingLong(MemberProgress::matchIndex).reversed())
+                .toList();
+        for (MemberProgress member : byMatch) {
             if (!member.isLearner()) {
                 boolean isSilent = 2 * member.silentTicks() * config.heartbeatMillis() >= config.electionMillis();
                 (isSilent ? silent : heard).add(member.memberId());
