@@ -34,7 +34,7 @@ class SimulationTest {
         assertThat(simulation.moves.get(LeadershipMove.BROKEN_LINK)).isOne();
     }
 
-    /** The slow member reaches everybody too, but would soon have to hand over again. */
+    /** The slow member reaches everybody too, and is the first of the followers. */
     @Test
     void aMoveForABrokenLinkPassesOverASlowDisk() {
         Simulation simulation = withoutFaults(5);
@@ -55,6 +55,9 @@ class SimulationTest {
                     .isTrue();
             assertThat(simulation.leader(random)).isIn(followers.subList(2, 4));
         });
+
+        assertThat(simulation.moves.get(LeadershipMove.BROKEN_LINK)).isOne();
+        assertThat(simulation.moves.getOrDefault(LeadershipMove.SLOW_DISK, 0L)).isZero();
     }
 
     private static boolean leads(Simulation simulation, long id) {

@@ -74,7 +74,7 @@ public final class LinkMonitor {
         List<Long> voters = new ArrayList<>();
         List<Long> heard = new ArrayList<>();
         List<Long> silent = new ArrayList<>();
-        // The first voter that qualifies becomes the successor. One with a slow disk lags, so it comes last.
+        // The first voter that qualifies becomes the successor. Under load, one with a slow disk comes last.
         List<MemberProgress> byMatch = node.status().progress().stream()
                 .sorted(Comparator.comparingLong(MemberProgress::matchIndex).reversed())
                 .toList();
