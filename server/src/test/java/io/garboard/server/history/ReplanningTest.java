@@ -264,6 +264,32 @@ class ReplanningTest {
                 .containsExactly("secrets/shop/early", "secrets/shop/late");
     }
 
+    /** No run can foresee these deletions, since they follow from an owner that it cannot read. */
+    @Test
+    void whatAnEncryptedDependentOwnedIsListedByTheCommandForThatDependent() throws IOException {
+        put(WEB);
+        store.put("secrets/shop/a", SEALED);
+        put("configmaps/shop/b", "the UID of the Secret");
+        put("deployments/shop/c", "configmaps/shop/b");
+        long intact = store.delete(WEB);
+        store.delete("secrets/shop/a");
+        assertBegin(undelete(WEB, 0), "CREATE " + WEB);
+        assertThat(listed()).containsExactly("secrets/shop/a");
+
+        store.delete("configmaps/shop/b");
+        store.delete("deployments/shop/c");
+
+        assertBegin(undelete("secrets/shop/a", intact), "CREATE secrets/shop/a");
+        assertThat(listed()).contains("configmaps/shop/b", "deployments/shop/c");
+    }
+
+    private List<String> listed() {
+        return past.otherDeletions().stream()
+                .map(Deletion::key)
+                .map(Store::path)
+                .toList();
+    }
+
     @Test
     void anEncryptedNamespaceOrDefinitionNeedsARevisionEvenWithoutItsContents() throws IOException {
         store.put("namespaces/shop", SEALED);

@@ -239,13 +239,16 @@ final class UndeleteTrial {
         }
     }
 
-    /** To name an object covers what is lost with it, since the command for it brings that back too. */
     private boolean isNamed(Name name, Set<String> named, Set<Name> lacking) {
-        return named.contains(name.toString())
-                || holders(name).stream()
-                        .anyMatch(holder -> lacking.contains(holder)
-                                && isEncrypted.test(holder.type())
-                                && isNamed(holder, named, lacking));
+        return named.contains(name.toString()) || isLostWithNamed(name, named, lacking);
+    }
+
+    /** To name an encrypted object covers all that is lost with it, since the command for it restores or lists that. */
+    private boolean isLostWithNamed(Name name, Set<String> named, Set<Name> lacking) {
+        return holders(name).stream()
+                .filter(lacking::contains)
+                .anyMatch(holder -> (isEncrypted.test(holder.type()) && named.contains(holder.toString()))
+                        || isLostWithNamed(holder, named, lacking));
     }
 
     private List<Name> holders(Name name) {
