@@ -9,6 +9,7 @@ import io.garboard.conformance.harness.EtcdClient;
 import io.garboard.conformance.harness.Insist;
 import io.garboard.conformance.harness.ServerKind;
 import io.garboard.conformance.harness.ServerProcess;
+import io.garboard.etcd.rpc.DefragmentRequest;
 import io.garboard.etcd.rpc.DeleteRangeRequest;
 import io.garboard.etcd.rpc.HashKVRequest;
 import io.garboard.etcd.rpc.LeaseGrantRequest;
@@ -190,7 +191,7 @@ class BitFlipTest {
         for (int start = 1; start <= STARTS_MAX; start++) {
             logLength = victim.log().length();
             victim.startWithoutWaiting();
-            if (assertSameData(victim, healthy)) {
+            if (assertSameData(victim, healthy) && defragment(victim) && assertSameData(victim, healthy)) {
                 String log = victim.log().substring(logLength);
                 return "serves at start " + start + (log.contains("quarantined") ? ", engine rebuilt" : "")
                         + (log.contains("WAL is corrupt") ? ", WAL repaired" : "");
@@ -206,6 +207,23 @@ class BitFlipTest {
         }
         victim.start();
         return "stays down: " + log.substring(log.lastIndexOf("cannot start")).strip();
+    }
+
+    /**
+     * Makes the member find or drop damage that only a write to that page shows. It could otherwise halt in a later round,
+     * while another member is down. Returns false if it exits.
+     */
+    private static boolean defragment(ServerProcess victim) {
+        Await.until(TIMEOUT, victim::logTail, () -> {
+            try (EtcdClient client = victim.connect()) {
+                var unused = client.maintenance().defragment(DefragmentRequest.getDefaultInstance());
+                return true;
+            } catch (StatusRuntimeException e) {
+                Thread.sleep(100);
+                return !victim.isRunning();
+            }
+        });
+        return victim.isRunning();
     }
 
     /** Returns false if the member exits instead of answering. */
