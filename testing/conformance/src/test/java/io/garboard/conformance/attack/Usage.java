@@ -9,6 +9,7 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -94,10 +95,15 @@ final class Usage implements AutoCloseable {
         return server.handle().info().totalCpuDuration().orElse(Duration.ZERO);
     }
 
-    /** Files and connections that it has open now. */
+    /** Counts its open files and connections, without two files each for SQLite's writer and up to 32 idle readers. */
     static long openFiles(ServerProcess server) throws IOException {
         try (Stream<Path> files = Files.list(Path.of("/proc", Long.toString(server.pid()), "fd"))) {
-            return files.count();
+            List<Path> all = files.toList();
+            long ofSqlite = 0;
+            for (Path file : all) {
+                ofSqlite += file.toFile().getCanonicalPath().matches(".*/data\\.db(-wal)?") ? 1 : 0;
+            }
+            return all.size() - Math.min(ofSqlite, 2 * (1 + 32));
         }
     }
 
