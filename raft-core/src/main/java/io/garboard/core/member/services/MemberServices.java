@@ -59,7 +59,7 @@ public final class MemberServices {
                 state.authorization());
         reads = new ReadThreads(
                 environment.threads(), config.readThreads(), state.responses(), environment.nanoClock(), faults);
-        space = new MemberSpace(config, environment, state, node, proposals, scheduler);
+        space = new MemberSpace(config, environment, state, node, proposals, scheduler, faults);
         clientSnapshots = new ClientSnapshots(environment.threads(), state.storage(), faults);
         leaderRequests = new LeaderRequests(node, network, scheduler, config.requestMillis());
         links = new LinkMonitor(node, config.node(), network, state.members(), scheduler);

@@ -1,6 +1,7 @@
 package io.garboard.core.member.space;
 
 import io.garboard.core.error.EtcdError;
+import io.garboard.core.node.FaultHandler;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.ResponseCallback;
 import io.garboard.core.storage.BufferedStorage;
@@ -27,14 +28,16 @@ public final class Defragmenter implements AutoCloseable {
     private static final long RETRY_NANOS = 200_000_000;
 
     private final BufferedStorage storage;
+    private final FaultHandler faults;
     private final Worker worker;
     /** The number of running and queued jobs. */
     private final AtomicInteger jobs = new AtomicInteger();
 
     private volatile boolean stopping;
 
-    Defragmenter(MemberThreads threads, BufferedStorage storage) {
+    Defragmenter(MemberThreads threads, BufferedStorage storage, FaultHandler faults) {
         this.storage = storage;
+        this.faults = faults;
         this.worker = threads.background("reclaim", WAITING_MAX);
     }
 
@@ -143,6 +146,10 @@ public final class Defragmenter implements AutoCloseable {
                         case TRANSIENT -> EtcdError.TOO_MANY_REQUESTS;
                         case CORRUPT, REFUSED -> EtcdError.CORRUPT;
                     });
+            // Any other failure may concern only the copy.
+            if (e.isDamage()) {
+                faults.halt("the backend failed in a defragmentation: " + e.getMessage(), e);
+            }
         } finally {
             jobs.decrementAndGet();
         }

@@ -6,6 +6,7 @@ import io.garboard.core.member.state.MemberEnvironment;
 import io.garboard.core.member.state.MemberState;
 import io.garboard.core.member.state.Proposals;
 import io.garboard.core.member.state.Scheduler;
+import io.garboard.core.node.FaultHandler;
 import io.garboard.core.node.RaftNode;
 import io.garboard.core.quota.MemoryLimit;
 import io.garboard.core.task.Worker;
@@ -34,13 +35,14 @@ public final class MemberSpace implements AutoCloseable {
             MemberState state,
             RaftNode node,
             Proposals proposals,
-            Scheduler scheduler) {
+            Scheduler scheduler,
+            FaultHandler faults) {
         reviews = environment.threads().worker("space-review", 1, Integer.MAX_VALUE);
         quota = new QuotaMonitor(config, proposals, state, reviews);
         memory = new MemoryLimit(state.heap(), state.store());
         budgets = new Budgets(config.space(), quota, memory, state, reviews);
         writes = new WriteAdmission(config.space().kubernetes(), proposals, quota, memory, budgets, state, reviews);
-        defragmenter = new Defragmenter(environment.threads(), state.storage());
+        defragmenter = new Defragmenter(environment.threads(), state.storage(), faults);
         turns = new DefragTurns(
                 environment.network(),
                 state.members()::members,

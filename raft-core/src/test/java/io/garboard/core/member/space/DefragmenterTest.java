@@ -40,24 +40,42 @@ class DefragmenterTest {
         assertThat(context.isEnded()).isTrue();
     }
 
+    @Test
+    void provenCorruptionHaltsTheMember() throws StorageException {
+        StorageException damage = StorageException.damage("page 3 is malformed");
+        assertThat(defragment(new BusyRewriting(attempt -> true, damage))).containsExactly(EtcdError.CORRUPT, damage);
+    }
+
+    @Test
+    void anIoErrorInTheCopyOnlyFailsTheRequest() throws StorageException {
+        StorageException error = new StorageException(StorageException.Kind.CORRUPT, "Input/output error");
+        assertThat(defragment(new BusyRewriting(attempt -> true, error))).containsExactly(EtcdError.CORRUPT);
+    }
+
     private List<Object> defragment(IntPredicate busy) throws StorageException {
+        return defragment(new BusyRewriting(busy));
+    }
+
+    /** Returns the response, and then the cause of a halt. */
+    private List<Object> defragment(BusyRewriting backend) throws StorageException {
         SteppedThreads threads = new SteppedThreads();
         BufferedStorage storage = new BufferedStorage(
-                new BusyRewriting(busy),
+                backend,
                 BufferLimits.DEFAULT,
                 new BackendCommitLoop(threads, () -> 0, DurationObserver.NONE, (failure, attempts) -> Decision.STOP));
         List<Object> outcomes = new ArrayList<>();
-        new Defragmenter(threads, storage).defragment(context, new ResponseCallback<>() {
-            @Override
-            public void succeed(Boolean rewritten) {
-                outcomes.add(rewritten);
-            }
+        new Defragmenter(threads, storage, (reason, cause) -> outcomes.add(cause))
+                .defragment(context, new ResponseCallback<>() {
+                    @Override
+                    public void succeed(Boolean rewritten) {
+                        outcomes.add(rewritten);
+                    }
 
-            @Override
-            public void fail(EtcdError error) {
-                outcomes.add(error);
-            }
-        });
+                    @Override
+                    public void fail(EtcdError error) {
+                        outcomes.add(error);
+                    }
+                });
         threads.runAll();
         return outcomes;
     }
