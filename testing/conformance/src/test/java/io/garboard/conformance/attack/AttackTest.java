@@ -6,7 +6,9 @@ import com.google.protobuf.ByteString;
 import io.garboard.conformance.harness.Await;
 import io.garboard.conformance.harness.BusyServers;
 import io.garboard.conformance.harness.EtcdClient;
+import io.garboard.conformance.harness.ServerKind;
 import io.garboard.conformance.harness.ServerProcess;
+import io.garboard.etcd.rpc.DefragmentRequest;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Set;
@@ -75,6 +77,9 @@ class AttackTest {
             check(server, report);
             awaitFiles(server, filesBefore + OTHER_FILES);
             serve(attacked);
+            if (server.kind() == ServerKind.GARBOARD_SQLITE) {
+                assertNoReaderIsInUse(attacked);
+            }
             isWell = true;
         } finally {
             if (!isWell || SECONDS > 0) {
@@ -108,6 +113,13 @@ class AttackTest {
 
     private static void awaitFiles(ServerProcess server, long most) throws IOException {
         Await.until(PATIENCE, () -> "files and connections were not given back", () -> Usage.openFiles(server) <= most);
+    }
+
+    /** Its files do not tell a leaked reader from an idle one, but SQLite cannot defragment beside a leaked one. */
+    private static void assertNoReaderIsInUse(Victim victim) {
+        try (EtcdClient client = victim.connect()) {
+            client.maintenance().defragment(DefragmentRequest.getDefaultInstance());
+        }
     }
 
     /** On more connections than the server has threads for them: what one of them still has to do is not over. */

@@ -107,7 +107,7 @@ class BitFlipTest {
     }
 
     /** The result could be a plug-in's name, so the member must not guess. */
-    private static void flipBackendName(ServerProcess victim, EtcdClient healthy) throws IOException {
+    private void flipBackendName(ServerProcess victim, EtcdClient healthy) throws IOException {
         victim.stop();
         Flip flip = new Flip(victim.dataDirectory().resolve("member/storage/ENGINE"), 3, 1);
         flip.apply();
@@ -186,12 +186,12 @@ class BitFlipTest {
         return end;
     }
 
-    private static String supervise(ServerProcess victim, EtcdClient healthy, List<Flip> flips) throws IOException {
+    private String supervise(ServerProcess victim, EtcdClient healthy, List<Flip> flips) throws IOException {
         int logLength = 0;
         for (int start = 1; start <= STARTS_MAX; start++) {
             logLength = victim.log().length();
             victim.startWithoutWaiting();
-            if (assertSameData(victim, healthy) && defragment(victim) && assertSameData(victim, healthy)) {
+            if (staysRight(victim, healthy)) {
                 String log = victim.log().substring(logLength);
                 return "serves at start " + start + (log.contains("quarantined") ? ", engine rebuilt" : "")
                         + (log.contains("WAL is corrupt") ? ", WAL repaired" : "");
@@ -207,6 +207,17 @@ class BitFlipTest {
         }
         victim.start();
         return "stays down: " + log.substring(log.lastIndexOf("cannot start")).strip();
+    }
+
+    /** Some damage shows only after later writes. Returns false if the member exits. */
+    private boolean staysRight(ServerProcess victim, EtcdClient healthy) {
+        for (int i = 0; i < 3; i++) {
+            if (!assertSameData(victim, healthy)) {
+                return false;
+            }
+            write(healthy);
+        }
+        return defragment(victim) && assertSameData(victim, healthy);
     }
 
     /**

@@ -243,12 +243,18 @@ final class UndeleteTrial {
         return named.contains(name.toString()) || isLostWithNamed(name, named, lacking);
     }
 
-    /** To name an encrypted object covers all that is lost with it, since the command for it restores or lists that. */
+    /**
+     * To name an encrypted object covers what is lost with it, since the command for it restores or lists that. Indirect
+     * dependents count only if the garbage collector may have reached them after the command had read the history.
+     */
     private boolean isLostWithNamed(Name name, Set<String> named, Set<Name> lacking) {
         return holders(name).stream()
                 .filter(lacking::contains)
-                .anyMatch(holder -> (isEncrypted.test(holder.type()) && named.contains(holder.toString()))
-                        || isLostWithNamed(holder, named, lacking));
+                .anyMatch(holder -> isEncrypted.test(holder.type())
+                        ? isNamed(holder, named, lacking)
+                        : isDuring
+                                && lacking.containsAll(graph.owners.get(name))
+                                && isLostWithNamed(holder, named, lacking));
     }
 
     private List<Name> holders(Name name) {
