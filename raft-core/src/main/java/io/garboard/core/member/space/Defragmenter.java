@@ -28,6 +28,7 @@ public final class Defragmenter implements AutoCloseable {
     private static final long RETRY_NANOS = 200_000_000;
 
     private final BufferedStorage storage;
+    private final BooleanSupplier hasOtherVoters;
     private final FaultHandler faults;
     private final Worker worker;
     /** The number of running and queued jobs. */
@@ -35,8 +36,9 @@ public final class Defragmenter implements AutoCloseable {
 
     private volatile boolean stopping;
 
-    Defragmenter(MemberThreads threads, BufferedStorage storage, FaultHandler faults) {
+    Defragmenter(MemberThreads threads, BufferedStorage storage, BooleanSupplier hasOtherVoters, FaultHandler faults) {
         this.storage = storage;
+        this.hasOtherVoters = hasOtherVoters;
         this.faults = faults;
         this.worker = threads.background("reclaim", WAITING_MAX);
     }
@@ -146,8 +148,9 @@ public final class Defragmenter implements AutoCloseable {
                         case TRANSIENT -> EtcdError.TOO_MANY_REQUESTS;
                         case CORRUPT, REFUSED -> EtcdError.CORRUPT;
                     });
-            // Any other failure may concern only the copy.
-            if (e.isDamage()) {
+            // The next start rebuilds from a peer. A sole voter keeps serving its intact rows, so that they can be
+            // saved.
+            if (e.isDamage() && hasOtherVoters.getAsBoolean()) {
                 faults.halt("the backend failed in a defragmentation: " + e.getMessage(), e);
             }
         } finally {

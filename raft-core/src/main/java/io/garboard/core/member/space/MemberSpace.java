@@ -42,7 +42,11 @@ public final class MemberSpace implements AutoCloseable {
         memory = new MemoryLimit(state.heap(), state.store());
         budgets = new Budgets(config.space(), quota, memory, state, reviews);
         writes = new WriteAdmission(config.space().kubernetes(), proposals, quota, memory, budgets, state, reviews);
-        defragmenter = new Defragmenter(environment.threads(), state.storage(), faults);
+        defragmenter = new Defragmenter(
+                environment.threads(),
+                state.storage(),
+                () -> state.members().voters().size() > 1,
+                faults);
         turns = new DefragTurns(
                 environment.network(),
                 state.members()::members,

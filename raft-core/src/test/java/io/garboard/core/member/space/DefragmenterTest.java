@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Test;
 class DefragmenterTest {
 
     private final RequestContext context = new RequestContext(1, RequestContext.INTERNAL.caller(), Long.MAX_VALUE);
+    private boolean hasOtherVoters = true;
 
     @Test
     void aRewriteThatMeetsALongReadIsRepeated() throws StorageException {
@@ -47,6 +48,13 @@ class DefragmenterTest {
     }
 
     @Test
+    void aSoleVoterKeepsServing() throws StorageException {
+        hasOtherVoters = false;
+        StorageException damage = StorageException.damage("page 3 is malformed");
+        assertThat(defragment(new BusyRewriting(attempt -> true, damage))).containsExactly(EtcdError.CORRUPT);
+    }
+
+    @Test
     void anIoErrorInTheCopyOnlyFailsTheRequest() throws StorageException {
         StorageException error = new StorageException(StorageException.Kind.CORRUPT, "Input/output error");
         assertThat(defragment(new BusyRewriting(attempt -> true, error))).containsExactly(EtcdError.CORRUPT);
@@ -64,7 +72,7 @@ class DefragmenterTest {
                 BufferLimits.DEFAULT,
                 new BackendCommitLoop(threads, () -> 0, DurationObserver.NONE, (failure, attempts) -> Decision.STOP));
         List<Object> outcomes = new ArrayList<>();
-        new Defragmenter(threads, storage, (reason, cause) -> outcomes.add(cause))
+        new Defragmenter(threads, storage, () -> hasOtherVoters, (reason, cause) -> outcomes.add(cause))
                 .defragment(context, new ResponseCallback<>() {
                     @Override
                     public void succeed(Boolean rewritten) {

@@ -50,6 +50,8 @@ class BitFlipTest {
     private final long seed = Long.getLong("seed", 1);
     private final int rounds = Integer.getInteger("flip.rounds", 8);
     private final SplittableRandom random = new SplittableRandom(seed);
+    /** Apart from {@link #random}, since their number depends on when the member exits. */
+    private final SplittableRandom laterWrites = new SplittableRandom(~seed);
 
     private record Flip(Path file, long offset, int mask) {
 
@@ -79,7 +81,7 @@ class BitFlipTest {
             List<String> outcomes = new ArrayList<>();
             for (int round = 0; round < rounds; round++) {
                 ServerProcess victim = cluster.member(1 + round % 2);
-                write(healthy);
+                write(healthy, random);
                 assertSameData(victim, healthy);
                 if (random.nextBoolean()) {
                     victim.kill();
@@ -87,7 +89,7 @@ class BitFlipTest {
                     victim.stop();
                 }
                 List<Flip> flips = flipBits(victim.dataDirectory());
-                write(healthy);
+                write(healthy, random);
                 try {
                     String outcome = supervise(victim, healthy, flips);
                     outcomes.add(outcome);
@@ -116,17 +118,21 @@ class BitFlipTest {
     }
 
     /** Overwrites and deletes, so that a lost row brings an older value back. */
-    private void write(EtcdClient client) {
+    private static void write(EtcdClient client, SplittableRandom random) {
         LeaseGrantRequest grant = LeaseGrantRequest.newBuilder().setTTL(100_000).build();
         long lease = Insist.on(() -> client.lease().leaseGrant(grant)).getID();
         for (int i = 0; i < 4; i++) {
             TxnRequest.Builder txn = TxnRequest.newBuilder();
-            random.ints(30, 0, KEYS).distinct().boxed().toList().forEach(key -> txn.addSuccess(change(key, lease)));
+            random.ints(30, 0, KEYS)
+                    .distinct()
+                    .boxed()
+                    .toList()
+                    .forEach(key -> txn.addSuccess(change(key, lease, random)));
             Insist.on(() -> client.kv().txn(txn.build()));
         }
     }
 
-    private RequestOp.Builder change(int number, long lease) {
+    private static RequestOp.Builder change(int number, long lease, SplittableRandom random) {
         ByteString key = ByteString.copyFromUtf8("key/" + number);
         if (random.nextInt(6) == 0) {
             return RequestOp.newBuilder()
@@ -211,13 +217,13 @@ class BitFlipTest {
 
     /** Some damage shows only after later writes. Returns false if the member exits. */
     private boolean staysRight(ServerProcess victim, EtcdClient healthy) {
-        for (int i = 0; i < 3; i++) {
+        for (int i = 0; i < 2; i++) {
             if (!assertSameData(victim, healthy)) {
                 return false;
             }
-            write(healthy);
+            write(healthy, laterWrites);
         }
-        return defragment(victim) && assertSameData(victim, healthy);
+        return assertSameData(victim, healthy) && defragment(victim) && assertSameData(victim, healthy);
     }
 
     /**

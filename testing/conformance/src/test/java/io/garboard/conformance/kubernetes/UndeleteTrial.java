@@ -244,8 +244,8 @@ final class UndeleteTrial {
     }
 
     /**
-     * To name an encrypted object covers what is lost with it, since the command for it restores or lists that. Indirect
-     * dependents count only if the garbage collector may have reached them after the command had read the history.
+     * To name an encrypted object covers what is lost with it, since the command for it restores or lists that. Behind an
+     * owner in clear, that holds only if the garbage collector may have come after the command had read the history.
      */
     private boolean isLostWithNamed(Name name, Set<String> named, Set<Name> lacking) {
         return holders(name).stream()
