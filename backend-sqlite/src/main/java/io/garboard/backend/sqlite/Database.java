@@ -25,8 +25,8 @@ import org.sqlite.SQLiteConfig;
  * data.db.new*      a database that is being created; deleted at the next start
  * </pre>
  *
- * <p>While a connection is open, no other code in this process may open data.db or data.db-shm: closing any descriptor
- * of them releases SQLite's POSIX locks. Reading a file's size is safe, and so is opening data.db-wal.
+ * <p>While a connection is open, no other code in this process may close a descriptor of data.db or data.db-shm: that
+ * releases SQLite's POSIX locks. Reading a file's size is safe, and so is opening data.db-wal.
  */
 final class Database {
 
@@ -42,10 +42,12 @@ final class Database {
 
     private final Path directory;
     private final Path file;
+    private final CorruptionCheck corruptionCheck;
 
     private Database(Path directory) {
         this.directory = directory;
         this.file = directory.resolve(FILE_NAME);
+        this.corruptionCheck = new CorruptionCheck(file, wal());
     }
 
     /** Returns the database in {@code directory}, after creating it if necessary and validating its header. */
@@ -60,7 +62,7 @@ final class Database {
             HeaderCheck.check(database.file, database.wal());
             return database;
         } catch (SQLException e) {
-            throw SqliteFailures.of(e, "create", database.file);
+            throw SqliteFailures.ofNewFile(e, "create", database.file);
         } catch (IOException e) {
             throw SqliteFailures.of(e, "open", database.file);
         }
@@ -189,10 +191,20 @@ final class Database {
             StorageFiles.force(target);
         } catch (SQLException e) {
             throw SqliteFailures.isDamage(e)
-                    ? SqliteFailures.of(e, "copy", file)
-                    : SqliteFailures.of(e, "copy " + file + " to", target);
+                    ? SqliteFailures.of(e, "copy", this)
+                    : SqliteFailures.ofNewFile(e, "copy " + file + " to", target);
         } catch (IOException e) {
             throw SqliteFailures.of(e, "copy " + file + " to", target);
         }
+    }
+
+    /** Returns whether the files hold wrong bytes. This reads all of them. */
+    boolean isCorrupt() {
+        return corruptionCheck.confirms();
+    }
+
+    /** Call after the last connection has closed. */
+    void close() {
+        corruptionCheck.close();
     }
 }

@@ -32,7 +32,16 @@ final class SqliteFailures {
      *
      * @param operation the failed operation, for the message, such as "commit to" or "read from"
      */
-    static StorageException of(SQLException e, String operation, Path file) {
+    static StorageException of(SQLException e, String operation, Database database) {
+        return of(e, operation, database.file(), isDamage(e) && database.isCorrupt());
+    }
+
+    /** Translates a failure to write a new file, which never means that stored data is corrupt. */
+    static StorageException ofNewFile(SQLException e, String operation, Path file) {
+        return of(e, operation, file, false);
+    }
+
+    private static StorageException of(SQLException e, String operation, Path file, boolean corrupt) {
         Kind kind = kind(e, file);
         String what = "cannot " + operation + " " + file + ": " + e.getMessage();
         return switch (kind) {
@@ -41,7 +50,7 @@ final class SqliteFailures {
                         kind, what + ": make room on the disk, or raise " + SqliteOptions.MAX_SIZE.name(), e);
             case TRANSIENT -> new StorageException(kind, what + ": a retry may succeed", e);
             case CORRUPT, REFUSED ->
-                isDamage(e) && CorruptionCheck.confirms(file)
+                corrupt
                         ? StorageException.damage(what + ": restore from a backup or from another member", e)
                         : new StorageException(kind, what + ": check the disk, its mount and its permissions", e);
         };

@@ -4,7 +4,6 @@ import io.garboard.spi.storage.ReadView;
 import io.garboard.spi.storage.RowCursor;
 import io.garboard.spi.storage.StorageException;
 import io.garboard.spi.storage.Table;
-import java.nio.file.Path;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -17,14 +16,14 @@ final class SqliteReadView implements ReadView {
     private final ReaderPool pool;
     private final Reader reader;
     private final List<TableRows> tables;
-    private final Path file;
+    private final Database database;
     private boolean closed;
 
-    SqliteReadView(ReaderPool pool, Reader reader, List<TableRows> tables, Path file) {
+    SqliteReadView(ReaderPool pool, Reader reader, List<TableRows> tables, Database database) {
         this.pool = pool;
         this.reader = reader;
         this.tables = tables;
-        this.file = file;
+        this.database = database;
     }
 
     @Override
@@ -77,13 +76,13 @@ final class SqliteReadView implements ReadView {
 
     void checkOpen() {
         if (!isOpen()) {
-            throw new IllegalStateException("the read view of " + file + " has been closed");
+            throw new IllegalStateException("the read view of " + database.file() + " has been closed");
         }
     }
 
     StorageException failed(SQLException e) {
         reader.markFailed();
-        return SqliteFailures.of(e, "read from", file);
+        return SqliteFailures.of(e, "read from", database);
     }
 
     @Override

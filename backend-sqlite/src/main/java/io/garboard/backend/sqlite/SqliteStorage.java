@@ -71,7 +71,12 @@ final class SqliteStorage implements StateMachineStorage {
             throws StorageException {
         SqliteStorage storage = new SqliteStorage(config, options, Database.in(config.directory()), directoryLock);
         synchronized (storage.commitLock) {
-            storage.size = storage.write(Writer::size);
+            try {
+                storage.size = storage.write(Writer::size);
+            } catch (StorageException e) {
+                storage.database.close();
+                throw e;
+            }
         }
         return storage;
     }
@@ -137,7 +142,7 @@ final class SqliteStorage implements StateMachineStorage {
                 open = Writer.open(database, tables, options.maxSizeBytes());
                 writer = open;
             } catch (SQLException e) {
-                throw SqliteFailures.of(e, "open", database.file());
+                throw SqliteFailures.of(e, "open", database);
             } catch (IOException e) {
                 throw SqliteFailures.of(e, "open", database.file());
             }
@@ -209,9 +214,9 @@ final class SqliteStorage implements StateMachineStorage {
             if (reader == null) {
                 throw closedAlready();
             }
-            return new SqliteReadView(readers, reader, tables, database.file());
+            return new SqliteReadView(readers, reader, tables, database);
         } catch (SQLException e) {
-            throw SqliteFailures.of(e, "open a read view of", database.file());
+            throw SqliteFailures.of(e, "open a read view of", database);
         }
     }
 
@@ -337,6 +342,7 @@ final class SqliteStorage implements StateMachineStorage {
                 } finally {
                     readers.close();
                     closeWriter(); // closing the last connection checkpoints SQLite's WAL
+                    database.close();
                     directoryLock.close();
                 }
             }

@@ -178,7 +178,7 @@ final class Writer implements WriteBatch.Visitor {
                 checkpoint("PASSIVE");
             }
         } catch (SQLException e) {
-            throw SqliteFailures.of(e, "checkpoint", database.file());
+            throw SqliteFailures.of(e, "checkpoint", database);
         }
     }
 
@@ -222,7 +222,7 @@ final class Writer implements WriteBatch.Visitor {
             connection.setAutoCommit(false);
             return rebuilt;
         } catch (SQLException e) {
-            throw SqliteFailures.of(e, "rewrite", database.file());
+            throw SqliteFailures.of(e, "rewrite", database);
         }
     }
 
@@ -278,12 +278,12 @@ final class Writer implements WriteBatch.Visitor {
             checkpointedBefore = emptied ? -1 : wal.checkpointedPages;
             return emptied;
         } catch (SQLException e) {
-            throw SqliteFailures.of(e, "checkpoint", database.file());
+            throw SqliteFailures.of(e, "checkpoint", database);
         }
     }
 
     private StorageException failed(SQLException e) {
-        return SqliteFailures.of(e, "commit to", database.file());
+        return SqliteFailures.of(e, "commit to", database);
     }
 
     private void update(String sql) throws SQLException {
