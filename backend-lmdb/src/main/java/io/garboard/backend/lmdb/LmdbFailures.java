@@ -28,13 +28,22 @@ final class LmdbFailures {
      * @param operation the failed operation, for the message, such as "commit to" or "read from"
      */
     static StorageException of(RuntimeException e, String operation, Path file) {
+        return of(e, operation, file, isDamage(e));
+    }
+
+    /** Translates a failure to write a new file, which never means that stored data is corrupt. */
+    static StorageException ofNewFile(RuntimeException e, String operation, Path file) {
+        return of(e, operation, file, false);
+    }
+
+    private static StorageException of(RuntimeException e, String operation, Path file, boolean corrupt) {
         Kind kind = kind(e, file);
         String what = "cannot " + operation + " " + file + ": " + e.getMessage();
         return switch (kind) {
             case FULL -> new StorageException(kind, what + ": make room on the disk, or raise " + advice(e), e);
             case TRANSIENT -> new StorageException(kind, what + ": a retry may succeed", e);
             case CORRUPT, REFUSED ->
-                isDamage(e)
+                corrupt
                         ? StorageException.damage(what + ": restore from a backup or from another member", e)
                         : new StorageException(kind, what + ": check the disk, its mount and its permissions", e);
         };

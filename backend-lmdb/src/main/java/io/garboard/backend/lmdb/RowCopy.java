@@ -122,14 +122,23 @@ final class RowCopy {
             while (bytes < bytesMax && !atEnd) {
                 bytes += copyRows(tables.get(tableIndex), bytesMax - bytes, read, write);
             }
-            write.commit();
+            writeToCopy(write::commit);
             return bytes;
         } catch (LmdbException | IllegalArgumentException e) {
             throw LmdbFailures.of(e, "copy " + from.file() + " to", to.file());
         }
     }
 
-    private long recopy(int index, Txn<NativeBytes> read, Txn<NativeBytes> write) {
+    /** Keeps corruption of the copy from being blamed on the source, which the member would then abandon. */
+    private void writeToCopy(Runnable write) throws StorageException {
+        try {
+            write.run();
+        } catch (LmdbException e) {
+            throw LmdbFailures.ofNewFile(e, "copy " + from.file() + " to", to.file());
+        }
+    }
+
+    private long recopy(int index, Txn<NativeBytes> read, Txn<NativeBytes> write) throws StorageException {
         RowKey.encode(touched.key(index), key);
         TableCopy table = listed.get(touched.table(index).id());
         if (!table.hasPassed(key)) {
@@ -137,15 +146,16 @@ final class RowCopy {
         }
         NativeBytes value = table.from.get(read, key);
         if (value == null) {
-            table.to.delete(write, key);
+            writeToCopy(() -> table.to.delete(write, key));
             return TOUCHED_KEY_BYTES;
         }
-        table.to.put(write, key, value, ANYWHERE);
+        writeToCopy(() -> table.to.put(write, key, value, ANYWHERE));
         return (long) TOUCHED_KEY_BYTES + value.sizeBytes();
     }
 
     /** Copies about {@code bytesMax} more bytes of a table, and moves to the next table at its end. */
-    private long copyRows(TableCopy table, long bytesMax, Txn<NativeBytes> read, Txn<NativeBytes> write) {
+    private long copyRows(TableCopy table, long bytesMax, Txn<NativeBytes> read, Txn<NativeBytes> write)
+            throws StorageException {
         long bytes = 0;
         try (Cursor<NativeBytes> cursor = table.from.openCursor(read)) {
             boolean onRow = seek(cursor, table.lastKey);
@@ -154,7 +164,7 @@ final class RowCopy {
                 NativeBytes value = cursor.val();
                 prefetch.onRowVisited(row);
                 prefetch.beforeValueCopy(table.from, read, cursor);
-                table.to.put(write, row, value, AT_THE_END);
+                writeToCopy(() -> table.to.put(write, row, value, AT_THE_END));
                 bytes += (long) row.sizeBytes() + value.sizeBytes();
 
                 if (bytes >= bytesMax) {

@@ -7,6 +7,8 @@ import io.garboard.spi.storage.ReadView;
 import io.garboard.spi.storage.StateMachineStorage;
 import io.garboard.spi.storage.StorageException;
 import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -24,6 +26,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class CompactionTest {
 
@@ -204,6 +208,42 @@ class CompactionTest {
             try (ReadView view = storage.openReadView()) {
                 assertThat(Opened.rows(view, Opened.KEY)).hasSize(5_001);
             }
+        }
+    }
+
+    /** A member abandons a backend that reports damage. */
+    @ParameterizedTest
+    @CsvSource({"data-1.mdb, true", "data-2.mdb.tmp, false"})
+    void onlyCorruptionOfTheLiveFileIsDamage(String name, boolean isLive) throws StorageException, IOException {
+        try (LmdbStorage storage = (LmdbStorage) Opened.open(directory, EAGER)) {
+            Opened.putRevisions(storage, 0, 10_000, 1000);
+            Opened.deleteRevisions(storage, 0, 5_000);
+            CopyPace pace = pace(1 << 20, stopped -> {
+                // The next step changes this row in the middle of the copy.
+                Opened.putRevisions(storage, 5_500, 5_501, 1000);
+                zeroMiddle(name);
+            });
+            assertThatThrownBy(() -> storage.reclaimSpace(pace, () -> false))
+                    .hasMessageContaining("located page was wrong type")
+                    .isInstanceOfSatisfying(StorageException.class, e -> assertThat(e.isDamage())
+                            .isEqualTo(isLive));
+            if (!isLive) {
+                assertThat(storage.reclaimSpace(1 << 20)).isPositive();
+                try (ReadView view = storage.openReadView()) {
+                    assertThat(Opened.rows(view, Opened.KEY)).hasSize(5_000);
+                }
+            }
+        }
+    }
+
+    private void zeroMiddle(String name) {
+        try (RandomAccessFile file =
+                new RandomAccessFile(directory.resolve(name).toFile(), "rw")) {
+            int quarterBytes = (int) (file.length() / 4) & -(64 << 10);
+            file.seek(quarterBytes);
+            file.write(new byte[2 * quarterBytes]);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 

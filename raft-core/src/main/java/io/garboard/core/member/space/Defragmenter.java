@@ -148,8 +148,7 @@ public final class Defragmenter implements AutoCloseable {
                         case TRANSIENT -> EtcdError.TOO_MANY_REQUESTS;
                         case CORRUPT, REFUSED -> EtcdError.CORRUPT;
                     });
-            // The next start rebuilds from a peer. A sole voter keeps serving its intact rows, so that they can be
-            // saved.
+            // The next start rebuilds from a peer. A sole voter serves on, so that its intact rows can be saved.
             if (e.isDamage() && hasOtherVoters.getAsBoolean()) {
                 faults.halt("the backend failed in a defragmentation: " + e.getMessage(), e);
             }
