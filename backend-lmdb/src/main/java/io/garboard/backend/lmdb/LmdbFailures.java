@@ -31,7 +31,7 @@ final class LmdbFailures {
         return of(e, operation, file, isDamage(e));
     }
 
-    /** Translates a failure to write a new file, which never means that stored data is corrupt. */
+    /** Translates a failure to write a new file, which is no proof that stored data is corrupt. */
     static StorageException ofNewFile(RuntimeException e, String operation, Path file) {
         return of(e, operation, file, false);
     }

@@ -36,7 +36,7 @@ final class SqliteFailures {
         return of(e, operation, database.file(), isDamage(e) && database.isCorrupt());
     }
 
-    /** Translates a failure to write a new file, which never means that stored data is corrupt. */
+    /** Translates a failure to write a new file, which is no proof that stored data is corrupt. */
     static StorageException ofNewFile(SQLException e, String operation, Path file) {
         return of(e, operation, file, false);
     }
