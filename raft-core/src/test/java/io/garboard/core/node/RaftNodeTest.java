@@ -301,8 +301,9 @@ class RaftNodeTest {
         fixture.config = fixture.config.withRetention(50, 20, Long.MAX_VALUE);
         state.durable = 0;
         try (RaftNode node = fixture.start(state)) {
+            // Only whole segments are dropped, and one grows to twice its size while the next is not ready.
             for (int i = 0; i < 100; i++) {
-                propose(node, "x".repeat(1000)).index();
+                propose(node, "x".repeat(2000)).index();
             }
             assertThat(node.status().firstIndex()).isEqualTo(1);
             state.durable = 100;
