@@ -12,18 +12,34 @@ import java.net.SocketException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 final class WaitingListenersTest {
 
-    private final int port = freePort();
-    private final WaitingListeners listeners = new WaitingListeners(
-            ProxyConfig.builder(RunningProxy.VERSIONS)
-                    .clientUrls(List.of(ListenUrl.parse("http://127.0.0.1:" + port)))
-                    .build(),
-            () -> CompletableFuture.completedFuture(Empty.getDefaultInstance()));
+    private static final int START_ATTEMPTS = 3;
 
-    WaitingListenersTest() throws IOException {}
+    private int port;
+    private WaitingListeners listeners;
+
+    @BeforeEach
+    void listen() throws IOException {
+        for (int attempt = 1; listeners == null; attempt++) {
+            port = freePort();
+            try {
+                listeners = new WaitingListeners(
+                        ProxyConfig.builder(RunningProxy.VERSIONS)
+                                .clientUrls(List.of(ListenUrl.parse("http://127.0.0.1:" + port)))
+                                .build(),
+                        () -> CompletableFuture.completedFuture(Empty.getDefaultInstance()));
+            } catch (IOException e) {
+                // Another listener may take the port first.
+                if (attempt == START_ATTEMPTS) {
+                    throw e;
+                }
+            }
+        }
+    }
 
     private static int freePort() throws IOException {
         try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {

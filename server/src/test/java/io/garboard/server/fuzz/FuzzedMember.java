@@ -18,6 +18,7 @@ import io.garboard.server.config.ConfigLoader;
 import io.garboard.server.config.ServerConfig;
 import io.garboard.server.fuzz.Connection.Response;
 import io.garboard.server.launch.ServerAssembly;
+import io.garboard.server.launch.StartException;
 import io.garboard.server.wiring.MemberAssembly;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -48,6 +49,8 @@ final class FuzzedMember implements AutoCloseable {
             /Put                 key: "/registry/secrets/app/a" value: "app" lease: 1
             /AuthEnable
             """;
+
+    private static final int START_ATTEMPTS = 3;
 
     private final Path directory;
     private final boolean signsTokens;
@@ -93,9 +96,24 @@ final class FuzzedMember implements AutoCloseable {
     }
 
     private void start() throws Exception {
-        try (ServerSocket free = listener()) {
-            consolePort = free.getLocalPort();
+        for (int attempt = 1; ; attempt++) {
+            try (ServerSocket free = listener()) {
+                consolePort = free.getLocalPort();
+            }
+            try {
+                startOnce();
+                return;
+            } catch (StartException e) {
+                // Another listener may take the console's port first.
+                if (attempt == START_ATTEMPTS || !e.getMessage().contains("Address already in use")) {
+                    throw e;
+                }
+                prepared.data().close();
+            }
         }
+    }
+
+    private void startOnce() throws Exception {
         ServerConfig config = ConfigLoader.validate(ConfigLoader.parse(
                 List.of(
                         "--data-dir=" + directory.resolve("data"),
