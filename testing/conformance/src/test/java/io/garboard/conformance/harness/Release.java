@@ -17,7 +17,8 @@ public enum Release {
     SIXTH("4cf03774"),
     SEVENTH("c9857fa0"),
     EIGHTH("ab54df13"),
-    NINTH("368840fe");
+    NINTH("368840fe"),
+    TENTH("c41cca86");
 
     private final String commit;
 
