@@ -68,6 +68,12 @@ final class UpstreamAuth implements AuthService {
         return null;
     }
 
+    /** {@inheritDoc} Only root may list the users. */
+    @Override
+    public void ifAdministrator(RequestContext context, ResponseCallback<?> callback, Runnable permitted) {
+        userList(context, AuthUserListRequest.getDefaultInstance(), callback.then(users -> permitted.run()));
+    }
+
     @Override
     public void authenticate(
             RequestContext context, AuthenticateRequest request, ResponseCallback<AuthenticateResponse> callback) {

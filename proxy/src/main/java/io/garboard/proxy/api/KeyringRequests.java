@@ -1,6 +1,7 @@
 package io.garboard.proxy.api;
 
 import com.google.protobuf.StringValue;
+import io.garboard.core.service.AuthService;
 import io.garboard.core.service.Caller;
 import io.garboard.core.service.Caller.Role;
 import io.garboard.encryption.member.KeyringAdminService;
@@ -11,7 +12,8 @@ import io.grpc.Status;
 
 /**
  * Serves {@code garboard.keyring.v1.Keyring} (see {@link TextMethods}) to callers with
- * {@link Role#KEYRING_ADMINISTRATOR}. The calls wait for the key service, so {@link BlockingRequests} runs them.
+ * {@link Role#KEYRING_ADMINISTRATOR} or, if the encryption config names none, to whoever may take a snapshot. The calls
+ * wait for the key service, so {@link BlockingRequests} runs them.
  */
 public final class KeyringRequests {
 
@@ -21,19 +23,31 @@ public final class KeyringRequests {
         String run() throws KeyringChangeException;
     }
 
-    private KeyringRequests() {}
+    private final Methods methods;
+    private final KeyringAdminService keyring;
+    private final AuthService users;
 
-    static void bind(Methods methods, KeyringAdminService keyring) {
-        bind(methods, "Status", keyring::status);
-        bind(methods, "StatusJson", keyring::statusJson);
-        bind(methods, "RotateKek", keyring::rotateKek);
-        bind(methods, "RotateDek", keyring::rotateDek);
+    private KeyringRequests(Methods methods, KeyringAdminService keyring, AuthService users) {
+        this.methods = methods;
+        this.keyring = keyring;
+        this.users = users;
     }
 
-    private static void bind(Methods methods, String name, Operation operation) {
+    static void bind(Methods methods, KeyringAdminService keyring, AuthService users) {
+        KeyringRequests requests = new KeyringRequests(methods, keyring, users);
+        requests.bind("Status", keyring::status);
+        requests.bind("StatusJson", keyring::statusJson);
+        requests.bind("RotateKek", keyring::rotateKek);
+        requests.bind("RotateDek", keyring::rotateDek);
+    }
+
+    private void bind(String name, Operation operation) {
         TextMethods.bind(methods, SERVICE + "/" + name, (context, reply) -> {
-            if (isAllowed(context.caller(), reply)) {
-                BlockingRequests.execute(reply, () -> run(operation, reply));
+            Runnable permitted = () -> BlockingRequests.execute(reply, () -> run(operation, reply));
+            if (keyring.administrators().isEmpty()) {
+                users.ifAdministrator(context, reply, permitted);
+            } else if (isAllowed(context.caller(), reply)) {
+                permitted.run();
             }
         });
     }

@@ -111,7 +111,7 @@ public final class ServedMethods {
                 .unary(AuthGrpc.getRoleRevokePermissionMethod(), auth::roleRevokePermission);
         ConcurrencyMethods.bind(methods, kv, member.watch(), lease);
         if (keyring != null) {
-            KeyringRequests.bind(methods, keyring);
+            KeyringRequests.bind(methods, keyring, auth);
         }
     }
 }

@@ -72,6 +72,16 @@ public interface AuthService {
     @Nullable
     EtcdError refusesAdministration(RequestContext context);
 
+    /** Runs {@code permitted} if the caller has root's permissions, and otherwise fails the callback. A proxy asks etcd. */
+    default void ifAdministrator(RequestContext context, ResponseCallback<?> callback, Runnable permitted) {
+        EtcdError refusal = refusesAdministration(context);
+        if (refusal == null) {
+            permitted.run();
+        } else {
+            callback.fail(refusal);
+        }
+    }
+
     /** The caller's etcd user, for the log; empty if there is none or it is unknown. */
     default String userOf(RequestContext context) {
         return "";
