@@ -3,6 +3,8 @@ package io.garboard.encryption.local;
 import io.garboard.encryption.aead.WipeableKey;
 import java.time.Instant;
 import java.util.Arrays;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** One version of the key in a key file. The reader of the file must wipe all its versions after use. */
 record LocalKey(String id, Instant created, WipeableKey key) {
@@ -28,5 +30,9 @@ record LocalKey(String id, Instant created, WipeableKey key) {
     @Override
     public String toString() {
         return "LocalKey[" + id + "]";
+    }
+
+    static @Nullable LocalKey find(List<LocalKey> keys, String id) {
+        return keys.stream().filter(key -> key.id().equals(id)).findFirst().orElse(null);
     }
 }

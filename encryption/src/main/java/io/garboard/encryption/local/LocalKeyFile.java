@@ -12,6 +12,7 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFileAttributeView;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.security.MessageDigest;
 import java.security.SecureRandom;
 import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
@@ -55,7 +56,7 @@ public final class LocalKeyFile {
     public String create() throws IOException {
         List<LocalKey> keys = List.of(newKey(1));
         try {
-            Path temporary = writeTemporary(keys);
+            Path temporary = writeTemporary(keys, path);
             try {
                 // A hard link, unlike a rename, never replaces an existing file.
                 Files.createLink(path, temporary);
@@ -68,7 +69,7 @@ public final class LocalKeyFile {
             } finally {
                 Files.delete(temporary);
             }
-            DurableFiles.fsync(directory());
+            DurableFiles.fsync(directoryOf(path));
             return keys.get(0).id();
         } finally {
             wipe(keys);
@@ -80,21 +81,60 @@ public final class LocalKeyFile {
         List<LocalKey> keys = new ArrayList<>(read());
         try {
             keys.add(newKey(keys.size() + 1));
-            replace(keys);
+            write(keys, path);
             return keys.get(keys.size() - 1).id();
         } finally {
             wipe(keys);
         }
     }
 
-    /** Permanently removes every key but the current one, and returns the ids of the removed keys. */
-    public List<String> removeOldVersions() throws IOException {
+    /**
+     * Moves every key but the current one to the {@link #retired} file, and returns their ids. Nothing here can know
+     * which keyrings, backups and snapshots still need them, so none is destroyed.
+     */
+    public List<String> retireOldVersions() throws IOException {
         List<LocalKey> keys = read();
+        List<LocalKey> kept = new ArrayList<>();
         try {
-            replace(keys.subList(keys.size() - 1, keys.size()));
-            return keys.subList(0, keys.size() - 1).stream().map(LocalKey::id).toList();
+            List<LocalKey> old = keys.subList(0, keys.size() - 1);
+            if (!old.isEmpty()) {
+                kept.addAll(readRetired());
+                for (LocalKey key : old) {
+                    keep(key, kept);
+                }
+                write(kept, retired());
+                write(keys.subList(old.size(), keys.size()), path);
+            }
+            return old.stream().map(LocalKey::id).toList();
         } finally {
             wipe(keys);
+            wipe(kept);
+        }
+    }
+
+    /** After an interrupted run, the retired file has the key already. */
+    private void keep(LocalKey key, List<LocalKey> kept) throws IOException {
+        LocalKey namesake = LocalKey.find(kept, key.id());
+        if (namesake == null) {
+            kept.add(key);
+        } else if (!MessageDigest.isEqual(namesake.bytes(), key.bytes())) {
+            throw new BadKeyFileException(
+                    retired() + " has another key with the id " + key.id() + ": move that file aside, and keep it");
+        }
+    }
+
+    /** Returns the path of the key file that holds the retired keys. It need not exist. */
+    public Path retired() throws IOException {
+        Path file = Files.isSymbolicLink(path) ? path.toRealPath() : path;
+        return file.resolveSibling(file.getFileName() + ".retired");
+    }
+
+    /** Returns the retired keys, if there are any. The caller must wipe them. */
+    List<LocalKey> readRetired() throws IOException {
+        try {
+            return new LocalKeyFile(retired(), random, clock).read();
+        } catch (NoSuchFileException e) {
+            return List.of();
         }
     }
 
@@ -140,12 +180,10 @@ public final class LocalKeyFile {
                 && Files.getAttribute(path, "unix:uid").equals(0);
     }
 
-    private void replace(List<LocalKey> keys) throws IOException {
-        if (Files.isSymbolicLink(path)) {
-            new LocalKeyFile(path.toRealPath(), random, clock).replace(keys);
-            return;
-        }
-        Path temporary = writeTemporary(keys);
+    /** Replaces {@code target} with a file that has this key file's owner and mode. */
+    private void write(List<LocalKey> keys, Path target) throws IOException {
+        Path file = Files.isSymbolicLink(target) ? target.toRealPath() : target;
+        Path temporary = writeTemporary(keys, file);
         try {
             if (path.getFileSystem().supportedFileAttributeViews().contains("unix")) {
                 // Preserve owner, group and mode, or a rotation by root would lock the server out.
@@ -162,14 +200,14 @@ public final class LocalKeyFile {
                     }
                 }
             }
-            DurableFiles.replace(temporary, path);
+            DurableFiles.replace(temporary, file);
         } finally {
             Files.deleteIfExists(temporary);
         }
     }
 
-    private Path writeTemporary(List<LocalKey> keys) throws IOException {
-        Path temporary = Files.createTempFile(directory(), "." + path.getFileName(), ".tmp");
+    private Path writeTemporary(List<LocalKey> keys, Path target) throws IOException {
+        Path temporary = Files.createTempFile(directoryOf(target), "." + target.getFileName(), ".tmp");
         byte[] text = KeyFileFormat.write(keys);
         boolean written = false;
         // On POSIX file systems, createTempFile has set mode 0600.
@@ -185,8 +223,8 @@ public final class LocalKeyFile {
         }
     }
 
-    private Path directory() {
-        return Optional.ofNullable(path.toAbsolutePath().getParent()).orElse(Path.of("/"));
+    private static Path directoryOf(Path file) {
+        return Optional.ofNullable(file.toAbsolutePath().getParent()).orElse(Path.of("/"));
     }
 
     private LocalKey newKey(int number) {

@@ -14,6 +14,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.SecureRandom;
+import java.util.ArrayList;
 import java.util.List;
 import javax.crypto.AEADBadTagException;
 
@@ -38,7 +39,7 @@ final class LocalKeyService implements KeyEncryptionService {
     @Override
     public WrappedKey wrap(byte[] secret, byte[] context) throws KeyServiceException {
         KeyEncryptionService.checkSizes(secret, context);
-        List<LocalKey> keys = keys();
+        List<LocalKey> keys = keys(file::read);
         try {
             LocalKey current = keys.get(keys.size() - 1);
             return new WrappedKey(current.id(), wrapping.wrap(current.key(), secret, context));
@@ -51,15 +52,17 @@ final class LocalKeyService implements KeyEncryptionService {
 
     @Override
     public byte[] unwrap(WrappedKey wrapped, byte[] context) throws KeyServiceException {
-        List<LocalKey> keys = keys();
+        List<LocalKey> keys = new ArrayList<>(keys(file::read));
         try {
-            LocalKey key = keys.stream()
-                    .filter(candidate -> candidate.id().equals(wrapped.keyId()))
-                    .findFirst()
-                    .orElseThrow(() -> new KeyServiceException(
-                            WRONG_KEY,
-                            "key file " + path + " does not hold key " + wrapped.keyId()
-                                    + ": restore the file that does"));
+            if (LocalKey.find(keys, wrapped.keyId()) == null) {
+                keys.addAll(keys(file::readRetired));
+            }
+            LocalKey key = LocalKey.find(keys, wrapped.keyId());
+            if (key == null) {
+                throw new KeyServiceException(
+                        WRONG_KEY,
+                        "key file " + path + " does not hold key " + wrapped.keyId() + ": restore the file that does");
+            }
             return wrapping.unwrap(key.key(), wrapped.bytes(), context);
         } catch (AEADBadTagException e) {
             throw new KeyServiceException(
@@ -74,13 +77,17 @@ final class LocalKeyService implements KeyEncryptionService {
         }
     }
 
-    private List<LocalKey> keys() throws KeyServiceException {
+    private interface Reader {
+        List<LocalKey> read() throws IOException;
+    }
+
+    private List<LocalKey> keys(Reader reader) throws KeyServiceException {
         if (closed) {
             throw new IllegalStateException("closed");
         }
         boolean interrupted = Thread.interrupted();
         try {
-            return file.read();
+            return reader.read();
         } catch (NoSuchFileException e) {
             throw new KeyServiceException(
                     UNAVAILABLE,
@@ -102,7 +109,7 @@ final class LocalKeyService implements KeyEncryptionService {
 
     @Override
     public KeyServiceStatus check() throws KeyServiceException {
-        List<LocalKey> keys = keys();
+        List<LocalKey> keys = keys(file::read);
         keys.forEach(LocalKey::wipe);
         return new KeyServiceStatus(keys.get(keys.size() - 1).id(), keys.size() + " key version(s) in " + path);
     }

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.garboard.spi.encryption.KeyEncryptionService;
 import io.garboard.spi.encryption.KeyServiceConfig;
 import io.garboard.spi.encryption.KeyServiceException;
+import io.garboard.spi.encryption.WrappedKey;
 import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
@@ -15,6 +16,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.SecureRandom;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
@@ -48,9 +50,9 @@ final class LocalKeyFileTest {
         assertThat(Files.getPosixFilePermissions(path)).isEqualTo(PosixFilePermissions.fromString("rw-------"));
         assertThat(Files.readString(path)).startsWith("garboard-key-file 1\nkey " + id + " 2026-01-02T03:04:05Z ");
         file.addVersion();
-        file.removeOldVersions();
+        file.retireOldVersions();
         try (Stream<Path> files = Files.list(directory)) {
-            assertThat(files).containsExactly(path);
+            assertThat(files).containsExactlyInAnyOrder(path, file.retired());
         }
     }
 
@@ -73,8 +75,46 @@ final class LocalKeyFileTest {
         assertThat(file.read()).extracting(LocalKey::id).isEqualTo(ids);
         assertThat(ids.get(2)).startsWith("k3-");
         assertThat(Files.getPosixFilePermissions(path)).isEqualTo(PosixFilePermissions.fromString("rw-------"));
-        assertThat(file.removeOldVersions()).isEqualTo(ids.subList(0, 2));
+        assertThat(file.retireOldVersions()).isEqualTo(ids.subList(0, 2));
         assertThat(file.read()).extracting(LocalKey::id).isEqualTo(ids.subList(2, 3));
+    }
+
+    @Test
+    void everyRetiredKeyStillUnwraps() throws Exception {
+        file.create();
+        LocalKeyService service = new LocalKeyService(path, file, new SecureRandom());
+        byte[] context = {};
+        List<WrappedKey> wrapped = new ArrayList<>();
+        for (byte secret = 0; secret < 3; secret++) {
+            wrapped.add(service.wrap(new byte[] {secret}, context));
+            String newest = file.addVersion();
+            byte[] beforeTrim = Files.readAllBytes(path);
+            file.retireOldVersions();
+            // As if that had been killed between its two files.
+            Files.write(path, beforeTrim);
+            assertThat(file.retireOldVersions()).hasSize(1);
+            assertThat(file.retireOldVersions()).isEmpty();
+            assertThat(file.read()).extracting(LocalKey::id).containsExactly(newest);
+        }
+        for (byte secret = 0; secret < 3; secret++) {
+            assertThat(service.unwrap(wrapped.get(secret), context)).containsExactly(secret);
+        }
+    }
+
+    @Test
+    void nothingIsTrimmedIfTheRetiredFileCannotTakeIt() throws Exception {
+        String first = file.create();
+        file.addVersion();
+        byte[] before = Files.readAllBytes(path);
+        String namesake = "garboard-key-file 1\nkey " + first + " 2026-01-02T03:04:05Z " + "A".repeat(43) + "=\n";
+        for (String retired : List.of("notes", namesake)) {
+            Files.writeString(file.retired(), retired);
+            Files.setPosixFilePermissions(file.retired(), PosixFilePermissions.fromString("rw-------"));
+            assertThatThrownBy(file::retireOldVersions)
+                    .hasMessageStartingWith(file.retired().toString());
+            assertThat(path).hasBinaryContent(before);
+            assertThat(file.retired()).hasContent(retired);
+        }
     }
 
     @Test
@@ -166,8 +206,9 @@ final class LocalKeyFileTest {
         Map<String, Object> before = Files.readAttributes(path, "unix:uid,gid,mode");
         Path link = Files.createSymbolicLink(directory.resolve("link"), path);
         String id = new LocalKeyFile(link, new SecureRandom(), () -> Instant.EPOCH).addVersion();
-        file.removeOldVersions();
+        file.retireOldVersions();
         assertThat(Files.readAttributes(path, "unix:uid,gid,mode")).isEqualTo(before);
+        assertThat(Files.readAttributes(file.retired(), "unix:uid,gid,mode")).isEqualTo(before);
         assertThat(link).isSymbolicLink();
         assertThat(file.read()).extracting(LocalKey::id).containsExactly(id);
     }

@@ -50,7 +50,8 @@ final class LocalKeyServiceTest extends KeyEncryptionServiceTck {
 
         @Override
         public boolean removeOldKeys() throws IOException {
-            file.removeOldVersions();
+            file.retireOldVersions();
+            Files.deleteIfExists(file.retired());
             return true;
         }
 

@@ -15,6 +15,7 @@ import io.garboard.tck.backup.BackupStoreTck;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -112,7 +113,8 @@ class EncryptedStoreTest extends BackupStoreTck {
             save(store, "a");
         }
         String old = keys.addVersion();
-        assertThat(keys.removeOldVersions()).hasSize(1).doesNotContain(old);
+        assertThat(keys.retireOldVersions()).hasSize(1).doesNotContain(old);
+        Files.delete(keys.retired());
         try (BackupStore store = open()) {
             assertThatThrownBy(() -> read(store, "a"))
                     .hasMessageContaining("a needs key ")

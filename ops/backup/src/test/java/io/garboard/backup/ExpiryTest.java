@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.garboard.encryption.local.LocalKeyFile;
 import io.garboard.spi.backup.BackupStore;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -126,7 +127,8 @@ class ExpiryTest {
         BackupFile second = writer.backUpNow(2);
         writer.backUpNow(4);
         encrypted.open(first.name()).close();
-        keys.removeOldVersions();
+        keys.retireOldVersions();
+        Files.delete(keys.retired());
         writer.pass(Duration.ofMinutes(2));
 
         writer.backUpNow(6);

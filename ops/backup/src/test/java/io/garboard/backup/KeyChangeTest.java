@@ -140,7 +140,8 @@ class KeyChangeTest {
         keys.addVersion();
         writer.backUpNow(20);
         writer.save(30);
-        keys.removeOldVersions();
+        keys.retireOldVersions();
+        Files.delete(keys.retired());
 
         writer.store = open(true);
 
@@ -161,7 +162,8 @@ class KeyChangeTest {
         writer.backUpNow(20);
         writer.task = first;
         writer.save(30);
-        keys.removeOldVersions();
+        keys.retireOldVersions();
+        Files.delete(keys.retired());
 
         writer.store = open(true);
 

@@ -225,7 +225,8 @@ final class PromiseRun {
             for (int i = random.nextInt(4); i > 0; i--) {
                 event();
             }
-            List<String> trimmed = keyFile(path).removeOldVersions();
+            List<String> trimmed = keyFile(path).retireOldVersions();
+            Files.deleteIfExists(keyFile(path).retired());
             trimmed.forEach(keys::remove);
             assertThat(store.history.subList(first, store.history.size()))
                     .as("%s: backups after a rotation need no earlier key", PromiseChecks.RETENTION)

@@ -138,7 +138,8 @@ class StoreProbeTest {
     @Test
     void nothingCountsAsSavedUntilTheNewFullBackupArrives() throws Exception {
         keyFile().addVersion();
-        keyFile().removeOldVersions();
+        keyFile().retireOldVersions();
+        Files.delete(keyFile().retired());
         now = now.plusSeconds(3);
         task.probe.step();
 

@@ -68,14 +68,18 @@ final class KeyringCommand {
 
     @Command(
             name = "trim-local",
-            description = "CAN MAKE DATA AND BACKUPS UNREADABLE: remove all keys of a key file but the newest.")
+            description = "Move all keys of a key file but the newest to FILE.retired, where they still unwrap.")
     void trimLocal(
             @Mixin Output output,
             @Option(names = "--file", required = true, paramLabel = "FILE", description = KEY_FILE) Path path)
             throws IOException {
-        var ids = file(path).removeOldVersions();
+        LocalKeyFile file = file(path);
+        var ids = file.retireOldVersions();
         output.result(
-                "keys removed from " + path + ": " + String.join(", ", ids),
+                ids.isEmpty()
+                        ? path + " has only one key"
+                        : "keys moved from " + path + " to " + file.retired() + ": " + String.join(", ", ids)
+                                + ". Keep that file beside the key file for as long as the keyring or a backup needs them",
                 Output.object().put("file", path.toString()).putPOJO("removed", ids));
     }
 

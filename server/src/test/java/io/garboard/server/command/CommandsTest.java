@@ -147,7 +147,7 @@ class CommandsTest {
         assertThat(out()).startsWith("key file " + directory.resolve("keys") + " made, with key ");
         assertThat(run("keyring", "add-local-version", file)).isEqualTo(ExitCode.OK);
         assertThat(run("keyring", "trim-local", file)).isEqualTo(ExitCode.OK);
-        assertThat(out()).startsWith("keys removed from ");
+        assertThat(out()).startsWith("keys moved from ").contains("keys.retired");
         assertThat(run("keyring", "init-local", file)).isEqualTo(ExitCode.START_FAILED);
         assertThat(err()).startsWith("garboard: keyring init-local: ").hasLineCount(1);
     }

@@ -413,7 +413,7 @@ class BackupTest {
             assertThat(metrics.value("garboard_backup_unreadable_files")).isZero();
             Files.copy(encryption.keyFile(), kept, StandardCopyOption.COPY_ATTRIBUTES);
             encryption.keyring("add-local-version", "--file", keyFile);
-            encryption.keyring("trim-local", "--file", keyFile);
+            encryption.destroyOldKeys();
             awaitMetric(metrics, "garboard_backup_unreadable_files", count -> count > 0);
             prometheus.awaitAlert("GarboardBackupUnreadable");
             Files.move(kept, encryption.keyFile(), StandardCopyOption.REPLACE_EXISTING);

@@ -104,7 +104,7 @@ class EncryptedClusterTest {
                 replace(cluster, leader, leaderId);
                 keyring.await("epoch 1: retired");
                 keyring.await("epoch 2: retired");
-                files.keyring("trim-local", "--file", files.keyFile().toString());
+                files.destroyOldKeys();
                 load.stopAndCheck();
             }
             // With the old key gone from the file, a member that starts has to do with the new one.

@@ -122,7 +122,7 @@ class EncryptionTest {
 
             files.keyring("add-local-version", "--file", files.keyFile().toString());
             commands.run("rotate-kek");
-            files.keyring("trim-local", "--file", files.keyFile().toString());
+            files.destroyOldKeys();
             server.kill();
             server.start();
             checkUnchanged(server, secrets, revision, hash);

@@ -30,6 +30,12 @@ public final class EncryptionFiles {
                         + (list.isEmpty() ? "" : "prefixes: [" + list + "]\n") + String.join("\n", moreLines) + "\n");
     }
 
+    /** Leaves only the newest key, and no copy of the others. */
+    public void destroyOldKeys() throws IOException, InterruptedException {
+        keyring("trim-local", "--file", keyFile().toString());
+        Files.delete(directory.resolve("kek.retired"));
+    }
+
     /** What a server needs to use it. */
     public String flag() {
         return "--encryption-config=" + directory.resolve("encryption.yaml");
