@@ -11,17 +11,16 @@ keyService:
   # Made by 'garboard keyring init-local'; mode 0600, owned by the user that garboard runs as. Losing it is losing the data.
   keyFile: /etc/garboard/encryption.key
 
-# Values whose key begins with one of these are encrypted. Left out: the Secrets under /registry and each --kubernetes-prefix.
+# Besides Kubernetes' Secrets, values whose key begins with one of these are encrypted. Left out: none.
 # prefixes:
-#   - /registry/secrets/
 #   - /registry/configmaps/
 #   - /registry/example.com/credentials/
 
 # Make a new data key when the present one is so old, or never. Left out: never.
 dataKeyRotation: 30d
 
-# How long keys in memory are used after the key service last responded, or forever. Left out: 1d.
-keepUnwrappedKeys: 1d
+# How long keys in memory are used after the key service last responded, or forever. Left out: forever.
+keepUnwrappedKeys: forever
 
 # Values rewritten in the background in a second, at most: at the first encryption and after a new data key. Left out: 500.
 rewriteValuesPerSecond: 500
@@ -33,8 +32,9 @@ openedValuesMiB: 32
 # Leave values that kube-apiserver encrypted itself (they begin with k8s:enc:) as they are. Left out: false.
 passThroughKubernetesEncrypted: false
 
-# Whose client certificates (common names) may use 'garboard keyring status|rotate-kek|rotate-dek'. Left out: nobody's.
-administrators: []
+# Whose client certificates (common names) may use 'garboard keyring status|rotate-kek|rotate-dek'. Left out: whoever
+# may take a snapshot.
+# administrators: [admin]
 
 # How often the leader looks whether the keyring is to be wrapped with a newer key of the key file, or never. Left out: never.
 keyringRotation: never

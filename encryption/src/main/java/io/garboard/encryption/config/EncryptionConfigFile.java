@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * Parses the YAML encryption configuration, which docs/encryption.md and examples/encryption describe. An unknown key
@@ -40,20 +41,21 @@ public final class EncryptionConfigFile {
             REWRITE,
             DECRYPTED_VALUES);
 
+    private static final String LOCAL = "local";
     private static final Duration TEN_YEARS = Duration.ofDays(3650);
     private static final int DECRYPTED_VALUES_MAX = 1024;
 
     private final KeyServiceCatalog catalog;
-    private final List<String> defaultPrefixes;
+    private final List<String> secretPrefixes;
 
     public EncryptionConfigFile(KeyServiceCatalog catalog) {
         this(catalog, EncryptionSettings.DEFAULT.prefixes());
     }
 
-    /** Creates a parser that uses {@code defaultPrefixes} if a file has no {@code prefixes} key. */
-    public EncryptionConfigFile(KeyServiceCatalog catalog, List<String> defaultPrefixes) {
+    /** Creates a parser that encrypts {@code secretPrefixes} besides those that a file lists. */
+    public EncryptionConfigFile(KeyServiceCatalog catalog, List<String> secretPrefixes) {
         this.catalog = catalog;
-        this.defaultPrefixes = List.copyOf(defaultPrefixes);
+        this.secretPrefixes = List.copyOf(secretPrefixes);
     }
 
     public EncryptionConfig read(Path file) throws InvalidConfigException {
@@ -84,31 +86,26 @@ public final class EncryptionConfigFile {
                         .orElse(Duration.ZERO),
                 root.wholeNumber(DECRYPTED_VALUES, defaults.decryptedValuesMib(), 0, DECRYPTED_VALUES_MAX),
                 Set.copyOf(root.texts(ADMINISTRATORS, List.of())));
+        // A remote service revokes a key by refusing it. A key file is more likely lost, and memory has the last copy.
+        Optional<Duration> keep =
+                keyService.provider().equals(LOCAL) ? Optional.empty() : Optional.of(Duration.ofDays(1));
         return new EncryptionConfig(
-                keyService,
-                root.durationOr("forever", KEEP, Optional.of(Duration.ofDays(1)), Duration.ofSeconds(1), TEN_YEARS),
-                settings);
+                keyService, root.durationOr("forever", KEEP, keep, Duration.ofSeconds(1), TEN_YEARS), settings);
     }
 
+    /** Returns the listed prefixes, after those of the Secrets that they do not cover. */
     private List<String> prefixes(YamlSection root) throws InvalidConfigException {
-        List<String> prefixes = root.texts(PREFIXES, defaultPrefixes);
-        if (prefixes.equals(defaultPrefixes)) {
-            return defaultPrefixes;
+        List<String> listed;
+        try {
+            listed = root.texts(PREFIXES, List.of()).stream()
+                    .map(TypedPrefixes::read)
+                    .distinct()
+                    .toList();
+        } catch (IllegalArgumentException e) {
+            throw root.failure(PREFIXES, String.valueOf(e.getMessage()));
         }
-        if (prefixes.isEmpty()) {
-            throw root.failure(PREFIXES, PREFIXES + " is empty: leave it out for the default, or name one");
-        }
-        for (int i = 0; i < prefixes.size(); i++) {
-            if (prefixes.get(i).isEmpty()) {
-                throw root.failure(PREFIXES, "an empty prefix would be every key; name what is to be encrypted");
-            }
-            for (int j = 0; j < prefixes.size(); j++) {
-                if (i != j && prefixes.get(i).startsWith(prefixes.get(j))) {
-                    throw root.failure(
-                            PREFIXES, "prefix '" + prefixes.get(i) + "' is covered by '" + prefixes.get(j) + "'");
-                }
-            }
-        }
-        return prefixes;
+        Stream<String> others =
+                secretPrefixes.stream().filter(prefix -> listed.stream().noneMatch(prefix::startsWith));
+        return Stream.concat(others, listed.stream()).toList();
     }
 }

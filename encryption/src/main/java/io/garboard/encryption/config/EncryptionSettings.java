@@ -7,7 +7,7 @@ import java.util.Set;
 /**
  * This member's encryption settings. The leader's settings apply to the cluster.
  *
- * @param prefixes the key prefixes whose values are encrypted. None may be empty, or a prefix of another. An empty list
+ * @param prefixes the key prefixes whose values are encrypted, besides those that already are. An empty list
  *     means that all encrypted values get decrypted
  * @param passKubernetes whether values that Kubernetes has already encrypted ({@code k8s:enc:}) are stored unchanged
  * @param rewrittenRowsPerSecond the rate limit for rewriting stored values after a change of data key or prefixes
@@ -16,7 +16,8 @@ import java.util.Set;
  *     zero to rewrap only on request
  * @param rotateDekEvery the age at which the data key is rotated; zero to rotate only on request
  * @param decryptedValuesMib the size of the cache of decrypted values; 0 disables it
- * @param administrators the common names of the client certificates that may view and change the keyring
+ * @param administrators the common names of the client certificates that may view and change the keyring; empty to
+ *     admit whoever may take a snapshot
  */
 public record EncryptionSettings(
         List<String> prefixes,

@@ -4,20 +4,16 @@ import com.google.protobuf.ByteString;
 import io.garboard.core.command.EncryptionState;
 import io.garboard.core.encryption.rules.KeyPrefixes;
 import io.garboard.core.row.BoundedPage;
+import io.garboard.core.service.KubernetesSecrets;
 import io.garboard.core.service.KubernetesValue;
 import io.garboard.core.service.KvService;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.Responses;
 import io.garboard.core.task.HeapLimit;
-import io.garboard.core.task.MemberThreads;
-import io.garboard.core.task.Poller;
 import io.garboard.etcd.mvcc.KeyValue;
-import io.garboard.etcd.rpc.PutRequest;
 import io.garboard.etcd.rpc.RangeRequest;
-import io.garboard.etcd.rpc.TxnRequest;
 import io.garboard.etcd.wire.RangeResponse;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -25,24 +21,19 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds Kubernetes Secrets that are stored outside the encrypted prefixes. Searches all keys at startup, after the
- * prefixes change and for each status report, and inspects the writes of local clients in between. Thread-safe.
+ * Finds Kubernetes Secrets that are stored outside the encrypted prefixes, as they are when encryption is turned on.
+ * Searches all keys at startup and after the prefixes change. Thread-safe, except for {@link #refresh}.
  */
-public final class ClearSecrets implements AutoCloseable {
+final class ClearSecrets {
 
     private static final Logger LOG = LoggerFactory.getLogger(ClearSecrets.class);
 
-    private static final String DIRECTORY = "/secrets/";
-    private static final Pattern SECRET_KEY = Pattern.compile("(?s)(.{0,512}/secrets/)[^/]+/[^/]+");
     private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
-    private static final long INTERVAL_MILLIS = 5_000;
     private static final int KEYS_PER_PAGE = 5_000;
     private static final long PAGE_BYTES = HeapLimit.SCAN_PAGE.value();
     /** The page size when values are read. It is small, because one Secret can be a megabyte. */
@@ -51,15 +42,9 @@ public final class ClearSecrets implements AutoCloseable {
     private static final int PREFIXES_MAX = 256;
 
     private final Supplier<EncryptionState> state;
-    private final boolean enabled;
-    private final Set<ByteString> suspects = ConcurrentHashMap.newKeySet();
     private final Set<ByteString> found = ConcurrentHashMap.newKeySet();
 
-    /** Guarded by this. */
-    private List<ByteString> writtenBefore = List.of();
-
     private volatile @Nullable KvService kv;
-    private volatile Poller poller = Poller.NONE;
     private volatile Consumer<List<String>> listener = prefixes -> {};
     /** The encrypted prefixes at the time of the last search of all keys; null before the first search. */
     private volatile @Nullable Coverage searchedWith;
@@ -78,88 +63,48 @@ public final class ClearSecrets implements AutoCloseable {
         }
     }
 
-    ClearSecrets(Supplier<EncryptionState> state, boolean enabled) {
+    ClearSecrets(Supplier<EncryptionState> state) {
         this.state = state;
-        this.enabled = enabled;
     }
 
     /**
-     * Starts the background search.
+     * Says where to search.
      *
      * @param stored a KV service that returns values without decrypting them
      * @param changed called after each check with the prefixes that hold unencrypted Secrets
      */
-    public void start(KvService stored, MemberThreads threads, Consumer<List<String>> changed) {
-        if (enabled) {
-            kv = stored;
-            listener = changed;
-            poller = threads.poll("clear-secrets", this::poll);
-        }
+    void searchIn(KvService stored, Consumer<List<String>> changed) {
+        kv = stored;
+        listener = changed;
     }
 
-    static String warning(String prefix) {
-        String controlPlane = prefix.substring(0, Math.max(1, prefix.length() - DIRECTORY.length()));
-        return "Secrets under " + prefix + " are not encrypted: set --kubernetes-prefix=" + controlPlane
-                + " on every member or proxy, or add " + prefix
-                + " to the encryption config's prefixes if it lists any";
+    /** Returns the prefixes that held unencrypted Secrets at the last check. */
+    List<String> prefixes() {
+        return found.stream().map(ByteString::toStringUtf8).sorted().toList();
     }
 
-    void observe(PutRequest put, EncryptionRules rules) {
-        if (enabled
-                && KubernetesValue.isSecret(put.getValue())
-                && !rules.isSecret(put.getKey())
-                && suspects.size() < PREFIXES_MAX) {
-            suspect(put.getKey(), suspects);
-        }
-    }
-
-    /** Notes unencrypted Secrets in the transaction's success branch, where kube-apiserver places its puts. */
-    void observe(TxnRequest txn, EncryptionRules rules) {
-        for (int i = 0; enabled && i < txn.getSuccessCount(); i++) {
-            observe(txn.getSuccess(i).getRequestPut(), rules);
-        }
-    }
-
-    private static void suspect(ByteString key, Set<ByteString> prefixes) {
-        String text = key.toString(StandardCharsets.ISO_8859_1);
-        if (text.contains(DIRECTORY)) {
-            Matcher secret = SECRET_KEY.matcher(text);
-            if (secret.matches()) {
-                prefixes.add(ByteString.copyFrom(secret.group(1), StandardCharsets.ISO_8859_1));
-            }
-        }
-    }
-
-    long poll() throws InterruptedException {
+    /** Checks again, and returns the prefixes that hold unencrypted Secrets. Blocks while it reads. */
+    List<ByteString> refresh() throws InterruptedException {
+        KvService stored = kv;
+        Coverage coverage = Coverage.of(state.get());
         try {
-            // Skip the check until the first keyring exists: the configured prefixes are about to be encrypted.
-            EncryptionState now = state.get();
-            if (now.getVersion() > 0) {
-                var unused = check(!Coverage.of(now).equals(searchedWith));
+            if (coverage.prefixes().isEmpty()) {
+                found.clear();
+                searchedWith = null;
+            } else if (stored != null) {
+                check(stored, KeyPrefixes.of(coverage.prefixes()), !coverage.equals(searchedWith));
+                searchedWith = coverage;
             }
         } catch (IOException e) {
             LOG.debug("the search for Secrets in clear failed, retrying", e);
         }
-        return INTERVAL_MILLIS;
+        listener.accept(prefixes());
+        return List.copyOf(found);
     }
 
-    /** Returns the prefixes that hold unencrypted Secrets. Blocks while it reads all keys. */
-    List<String> search() throws IOException, InterruptedException {
-        return check(true);
-    }
-
-    private synchronized List<String> check(boolean allKeys) throws IOException, InterruptedException {
-        KvService stored = kv;
-        if (stored == null) {
-            return List.of();
-        }
-        Coverage coverage = Coverage.of(state.get());
-        KeyPrefixes encrypted = KeyPrefixes.of(coverage.prefixes());
+    private void check(KvService stored, KeyPrefixes encrypted, boolean allKeys)
+            throws IOException, InterruptedException {
         Set<ByteString> candidates = new HashSet<>(found);
-        // An observed write may still be in flight, so its prefix is checked in two consecutive rounds.
-        List<ByteString> written = List.copyOf(suspects);
-        candidates.addAll(written);
-        candidates.addAll(writtenBefore);
         RangeRequest.Builder keys = RangeRequest.newBuilder()
                 .setKey(ZERO)
                 .setRangeEnd(ZERO)
@@ -169,8 +114,10 @@ public final class ClearSecrets implements AutoCloseable {
         do {
             hasMore = allKeys
                     && anyRow(stored, keys, row -> {
-                        if (!encrypted.match(row.getKey())) {
-                            suspect(row.getKey(), candidates);
+                        ByteString prefix =
+                                encrypted.match(row.getKey()) ? null : KubernetesSecrets.prefixOf(row.getKey());
+                        if (prefix != null) {
+                            candidates.add(prefix);
                         }
                         return candidates.size() >= PREFIXES_MAX;
                     });
@@ -179,13 +126,6 @@ public final class ClearSecrets implements AutoCloseable {
             }
             candidates.clear();
         } while (hasMore);
-        written.forEach(suspects::remove);
-        writtenBefore = written;
-        searchedWith = allKeys ? coverage : searchedWith;
-        List<String> prefixes =
-                found.stream().map(ByteString::toStringUtf8).sorted().toList();
-        listener.accept(prefixes);
-        return prefixes;
     }
 
     private void checkValues(KvService stored, ByteString prefix, KeyPrefixes encrypted)
@@ -201,7 +141,7 @@ public final class ClearSecrets implements AutoCloseable {
                         row -> !encrypted.match(row.getKey()) && KubernetesValue.isSecret(row.getValue()))) {
             found.remove(prefix);
         } else if (found.size() < PREFIXES_MAX && found.add(prefix)) {
-            LOG.warn("{}", warning(prefix.toStringUtf8()));
+            LOG.warn("Secrets under {} are stored in clear", prefix.toStringUtf8());
         }
     }
 
@@ -225,10 +165,5 @@ public final class ClearSecrets implements AutoCloseable {
             }
         } while (page.getMore());
         return false;
-    }
-
-    @Override
-    public void close() {
-        poller.close();
     }
 }

@@ -32,24 +32,24 @@ final class EncryptedKv implements KvService {
 
     private final KvService inner;
     private final EncryptionRules.Source rules;
-    private final ClearSecrets clearSecrets;
 
-    EncryptedKv(KvService inner, EncryptionRules.Source rules, ClearSecrets clearSecrets) {
-        this.clearSecrets = clearSecrets;
+    EncryptedKv(KvService inner, EncryptionRules.Source rules) {
         this.inner = inner;
         this.rules = rules;
     }
 
     @Override
     public void put(RequestContext context, PutRequest request, ResponseCallback<PutResponse> callback) {
-        clearSecrets.observe(request, rules.current());
         put(context, request, callback, 0);
     }
 
     private void put(RequestContext context, PutRequest request, ResponseCallback<PutResponse> callback, int tries) {
         EncryptionRules now = rules.current();
         PutCall call = new PutCall(context, request, callback, tries);
-        if (!call.involvesSecrets(now)) {
+        ByteString exposed = HeldWrite.exposedKey(request, now);
+        if (exposed != null) {
+            new HeldWrite(exposed, call, rules).start(inner);
+        } else if (!call.involvesSecrets(now)) {
             call.sendPlain(now);
         } else if (request.getIgnoreValue() && now.isReencrypting()) {
             // ignore_value keeps the stored value, which must be read and re-encrypted. That needs a transaction.
@@ -217,14 +217,16 @@ final class EncryptedKv implements KvService {
 
     @Override
     public void txn(RequestContext context, TxnRequest request, ResponseCallback<TxnResponse> callback) {
-        clearSecrets.observe(request, rules.current());
         txn(context, request, callback, 0);
     }
 
     private void txn(RequestContext context, TxnRequest request, ResponseCallback<TxnResponse> callback, int tries) {
         EncryptionRules now = rules.current();
         TxnCall call = new TxnCall(context, request, callback, tries);
-        if (!call.involvesSecrets(now)) {
+        ByteString exposed = HeldWrite.exposedKey(request, now);
+        if (exposed != null) {
+            new HeldWrite(exposed, call, rules).start(inner);
+        } else if (!call.involvesSecrets(now)) {
             call.sendPlain(now);
         } else if (TxnEncryption.dependsOnValues(request, now)) {
             new GuardedTxn(call, inner, rules).start();

@@ -117,7 +117,7 @@ final class EncryptionController {
             keyrings.adoptSettings(state);
             LOG.info(
                     "secret prefixes are now {}, previously {}: stored values are rewritten in the background",
-                    settings.prefixes(),
+                    MemberEncryption.texts(core.state().getSecretPrefixesList()),
                     MemberEncryption.texts(state.getSecretPrefixesList()));
             return 1;
         }
@@ -148,7 +148,7 @@ final class EncryptionController {
      * {@link EncryptionService#encryptsAtOnce} is true, turning encryption on for the first time needs no agreement.
      */
     private boolean mayAdoptSettings(EncryptionState state) throws InterruptedException {
-        List<String> dissenters = peers.dissenters(peers.ask());
+        List<String> dissenters = peers.dissenters(state, peers.ask());
         if (!dissenters.isEmpty() && !dissenters.equals(lastDissenters)) {
             LOG.warn(
                     "members have different encryption configurations: this member has {}, differing"

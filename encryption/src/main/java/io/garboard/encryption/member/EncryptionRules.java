@@ -49,6 +49,9 @@ final class EncryptionRules {
 
         /** Runs {@code retry} on another thread, after a delay that grows with {@code attempt}. */
         void retryLater(int attempt, Runnable retry);
+
+        /** Asks that the prefix of a Kubernetes Secret be encrypted. Later rules show the result. */
+        default void adopt(ByteString prefix) {}
     }
 
     /** Thrown if a value cannot be encrypted or decrypted. The message goes to the client, and omits the value. */
@@ -143,6 +146,16 @@ final class EncryptionRules {
         return secret.isEmpty() && former.isEmpty() && awaited.isEmpty();
     }
 
+    /** Whether some prefix is encrypted, or waits for the first keyring. */
+    boolean encrypts() {
+        return !secret.isEmpty() || !awaited.isEmpty();
+    }
+
+    /** Whether the data keys are in memory, or may be shortly. */
+    boolean expectsKeys() {
+        return keys.keyring() != null || keys.isUnwrapping();
+    }
+
     /** Whether a value written to this key must be encrypted, even if no keyring exists yet. */
     boolean isSecret(ByteString key) {
         return secret.match(key) || awaited.match(key);
@@ -189,13 +202,7 @@ final class EncryptionRules {
         }
         UnwrappedKeyring keyring = secret.match(key) ? keys.keyring() : null;
         if (keyring == null) {
-            metrics.keyMissing();
-            // keys.reason() is empty if a keyring was created and unwrapped after these rules were built.
-            String reason = keys.reason();
-            throw new UnusableValueException(
-                    EtcdError.KEYS_UNAVAILABLE,
-                    "garboard: the value cannot be encrypted: "
-                            + (reason.isEmpty() ? "there is no keyring yet" : reason));
+            throw missingKeys();
         }
         try {
             byte[] encrypted = cipher.encrypt(keyring, key.toByteArray(), value.toByteArray());
@@ -205,6 +212,16 @@ final class EncryptionRules {
             metrics.failed(true, e.kind());
             throw unusable(e, null);
         }
+    }
+
+    /** Counts a value that cannot be encrypted for lack of keys, and returns its error. */
+    UnusableValueException missingKeys() {
+        metrics.keyMissing();
+        // keys.reason() is empty if a keyring was created and unwrapped after these rules were built.
+        String reason = keys.reason();
+        return new UnusableValueException(
+                EtcdError.KEYS_UNAVAILABLE,
+                "garboard: the value cannot be encrypted: " + (reason.isEmpty() ? "there is no keyring yet" : reason));
     }
 
     /** Returns a decryptor for many rows, confined to the calling thread. The caller closes it. */

@@ -3,6 +3,7 @@ package io.garboard.encryption.member;
 import com.google.protobuf.ByteString;
 import io.garboard.core.command.EncryptionChange;
 import io.garboard.core.command.EncryptionState;
+import io.garboard.core.encryption.rules.StateChanges;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.peer.wire.PeerEncryptionResponse;
 import io.garboard.core.service.EncryptionService;
@@ -81,7 +82,7 @@ public final class KeyringAdminService {
         }
     }
 
-    /** Returns the common names of the client certificates that may administer the keyring. */
+    /** Returns the common names of the certificates that may administer the keyring; empty if the config names none. */
     public Set<String> administrators() {
         return settings.administrators();
     }
@@ -140,14 +141,29 @@ public final class KeyringAdminService {
         return new KeyringChangeException("the member is shutting down");
     }
 
-    /** Makes the configured prefixes the only encrypted ones. Creates a keyring if there is none. */
+    /** Encrypts the configured prefixes too, or decrypts all if there are none. Creates a keyring if there is none. */
     void adoptSettings(EncryptionState state) throws KeyServiceException, KeyringChangeException, InterruptedException {
         Keyring keyring = state.getKeyring().isEmpty() ? editor.create() : requireKeyring(state);
-        Set<ByteString> secret = new LinkedHashSet<>(MemberEncryption.bytes(settings.prefixes()));
+        Set<ByteString> wanted = StateChanges.wantedPrefixes(state, MemberEncryption.bytes(settings.prefixes()));
+        encryptOnly(wanted, state, keyring, settings.passKubernetes());
+    }
+
+    /** Encrypts these prefixes too, and keeps the settings that are in effect. */
+    void addPrefixes(EncryptionState state, List<ByteString> added)
+            throws KeyringChangeException, InterruptedException {
+        encryptOnly(StateChanges.wantedPrefixes(state, added), state, requireKeyring(state), passesKubernetes(state));
+    }
+
+    private static boolean passesKubernetes(EncryptionState state) {
+        return state.getRequiredValueStartsList().contains(EncryptionRules.KUBERNETES_MARK);
+    }
+
+    private void encryptOnly(Set<ByteString> secret, EncryptionState state, Keyring keyring, boolean passKubernetes)
+            throws KeyringChangeException, InterruptedException {
         Set<ByteString> former = new LinkedHashSet<>(state.getSecretPrefixesList());
         former.addAll(state.getFormerPrefixesList());
         former.removeAll(secret);
-        propose(changeOf(state, keyring, settings.passKubernetes())
+        propose(changeOf(state, keyring, passKubernetes)
                 .addAllSecretPrefixes(secret)
                 .addAllFormerPrefixes(former)
                 .setStartReencryption(true)
@@ -267,8 +283,7 @@ public final class KeyringAdminService {
     /** Replaces the keyring and keeps the settings in effect. {@code rewrite} also starts a re-encryption. */
     private void replace(EncryptionState state, Keyring keyring, boolean rewrite)
             throws KeyringChangeException, InterruptedException {
-        boolean passKubernetes = state.getRequiredValueStartsList().contains(EncryptionRules.KUBERNETES_MARK);
-        propose(changeOf(state, keyring, passKubernetes)
+        propose(changeOf(state, keyring, passesKubernetes(state))
                 .addAllSecretPrefixes(state.getSecretPrefixesList())
                 .addAllFormerPrefixes(state.getFormerPrefixesList())
                 .setStartReencryption(rewrite));

@@ -12,7 +12,6 @@ import io.garboard.core.service.EncryptionService.MemberResponse;
 import io.garboard.encryption.keyring.Keyring;
 import io.garboard.encryption.keyring.KeyringUnwrapper;
 import io.garboard.encryption.keyring.KeyringUnwrapper.ServiceStatus;
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -38,7 +37,7 @@ final class KeyringStatusReport {
         this.clearSecrets = clearSecrets;
     }
 
-    /** Returns the report as text. Blocks while it polls the members and scans the keys. */
+    /** Returns the report as text. Blocks while it polls the members. */
     String text() throws InterruptedException {
         EncryptionState state = core.state();
         List<MemberResponse> members = peers.ask();
@@ -52,11 +51,7 @@ final class KeyringStatusReport {
         }
         state.getSecretPrefixesList().forEach(prefix -> lines.add("encrypted: " + KeyPrefixes.text(prefix)));
         state.getFormerPrefixesList().forEach(prefix -> lines.add("being decrypted: " + KeyPrefixes.text(prefix)));
-        try {
-            clearSecrets.search().forEach(prefix -> lines.add("WARNING: " + ClearSecrets.warning(prefix)));
-        } catch (IOException e) {
-            lines.add("WARNING: cannot search for Secrets in clear: " + e.getMessage());
-        }
+        clearSecrets.prefixes().forEach(prefix -> lines.add(inClear(prefix)));
         if (state.hasReencryption()) {
             lines.add(line(state.getReencryption()));
         }
@@ -76,7 +71,7 @@ final class KeyringStatusReport {
                             ? "erased from every member's WAL and backend"
                             : "may remain: " + String.join(", ", holders)));
         }
-        List<String> dissenters = peers.dissenters(members);
+        List<String> dissenters = peers.dissenters(state, members);
         if (!dissenters.isEmpty()) {
             lines.add("configured differently than this member: " + String.join(", ", dissenters));
         }
@@ -103,6 +98,13 @@ final class KeyringStatusReport {
         // The CLI escapes other control characters, but cannot tell a newline in a name from the end of a line.
         lines.replaceAll(line -> line.replace("\n", "\\n"));
         return String.join("\n", lines) + "\n";
+    }
+
+    private String inClear(String prefix) {
+        return core.seesAllClients()
+                ? "to be encrypted: " + prefix
+                : "WARNING: Secrets under " + prefix + " stay in clear until a proxy writes one, since their API server"
+                        + " may use etcd directly. If it does not, give every proxy its --etcd-prefix as --kubernetes-prefix";
     }
 
     static String restartProblem(EncryptionState state, KeyringUnwrapper unwrapper) {
@@ -175,7 +177,7 @@ final class KeyringStatusReport {
         return "key service: " + health + since + rewrap;
     }
 
-    /** Returns the report as JSON. Blocks while it polls the members and scans the keys. */
+    /** Returns the report as JSON. Blocks while it polls the members. */
     String json() throws InterruptedException {
         EncryptionState state = core.state();
         List<MemberResponse> members = peers.ask();
@@ -195,12 +197,8 @@ final class KeyringStatusReport {
         }
         json.putPOJO("encryptedPrefixes", MemberEncryption.texts(state.getSecretPrefixesList()));
         json.putPOJO("decryptingPrefixes", MemberEncryption.texts(state.getFormerPrefixesList()));
-        try {
-            json.putPOJO("secretsInClear", clearSecrets.search());
-        } catch (IOException e) {
-            json.put("secretsInClearError", e.getMessage());
-        }
-        json.putPOJO("membersWithOtherConfig", peers.dissenters(members));
+        json.putPOJO("secretsInClear", clearSecrets.prefixes());
+        json.putPOJO("membersWithOtherConfig", peers.dissenters(state, members));
         if (state.hasReencryption()) {
             write(json.putObject("reencryption"), state.getReencryption());
         }

@@ -8,6 +8,7 @@ import io.garboard.core.peer.wire.KeyringTrialResult;
 import io.garboard.core.row.KeyValueRow;
 import io.garboard.core.row.RowDecryptor.UnreadableRowException;
 import io.garboard.core.service.EncryptionService;
+import io.garboard.core.service.KvService;
 import io.garboard.core.service.Member;
 import io.garboard.core.service.MemberView;
 import io.garboard.core.task.MemberThreads;
@@ -25,6 +26,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -50,6 +52,7 @@ public final class MemberEncryption implements EncryptionRules.Source, AutoClose
     private final Worker timer;
     private final Poller controller;
     private final ClearSecrets clearSecrets;
+    private final @Nullable PrefixAdoption adoption;
     private final @Nullable KeyringAdminService keyringAdmin;
     private final @Nullable KeyringTrials trials;
     private final Set<ByteString> seenPrefixes = new HashSet<>();
@@ -80,14 +83,14 @@ public final class MemberEncryption implements EncryptionRules.Source, AutoClose
                 applied(core.state());
             }
         }
-        clearSecrets = new ClearSecrets(core::state, !configured.isEmpty());
+        clearSecrets = new ClearSecrets(core::state);
         core.plainRows(this::plainRow);
         trials = unwrapper == null ? null : new KeyringTrials(unwrapper.editor(), threads);
         if (trials != null) {
             core.onTrial(trials::accept);
         }
         core.describe(() -> KeyServiceChange.withProbe(
-                        PeerEncryptionPoll.ownResponse(settings, keys.keyring()),
+                        PeerEncryptionPoll.ownResponse(settings, core.state(), keys.keyring()),
                         unwrapper == null ? null : unwrapper.probe())
                 .toBuilder()
                 .addAllTrialResults(trialResults())
@@ -95,10 +98,12 @@ public final class MemberEncryption implements EncryptionRules.Source, AutoClose
         if (settings == null || unwrapper == null) {
             controller = Poller.NONE;
             keyringAdmin = null;
+            adoption = null;
             return;
         }
         PeerEncryptionPoll peers = new PeerEncryptionPoll(core::ask, settings, clock::nanoTime);
         keyringAdmin = new KeyringAdminService(core, settings, unwrapper, peers, clearSecrets, clock);
+        adoption = new PrefixAdoption(core, unwrapper, keyringAdmin, peers, clearSecrets);
         controller = threads.poll(
                 "encryption-controller",
                 new EncryptionController(core, settings, this, keyringAdmin, unwrapper, peers, cipher, clock)::attempt);
@@ -195,6 +200,13 @@ public final class MemberEncryption implements EncryptionRules.Source, AutoClose
         timer.executeAfter(TimeUnit.MILLISECONDS.toNanos(1L << Math.min(attempt, 9)), retry);
     }
 
+    @Override
+    public void adopt(ByteString prefix) {
+        if (adoption != null) {
+            adoption.request(prefix);
+        }
+    }
+
     /** Decrypts a row for key space hashes, so that they equal etcd's and do not change with key rotation. */
     private byte[] plainRow(byte[] row) throws UnreadableRowException {
         EncryptionRules now = current();
@@ -228,7 +240,7 @@ public final class MemberEncryption implements EncryptionRules.Source, AutoClose
 
     /** Returns a view of the member for clients, which encrypts the values they write and decrypts those they read. */
     public Member decorate(Member member) {
-        EncryptedKv kv = new EncryptedKv(member.kv(), this, clearSecrets);
+        EncryptedKv kv = new EncryptedKv(member.kv(), this);
         return new MemberView(member, kv, new EncryptedWatch(member.watch(), this, kv, () -> everEncrypted));
     }
 
@@ -237,8 +249,17 @@ public final class MemberEncryption implements EncryptionRules.Source, AutoClose
         return keyringAdmin;
     }
 
-    public ClearSecrets clearSecrets() {
-        return clearSecrets;
+    /**
+     * Starts to encrypt Kubernetes Secrets under prefixes that the settings do not name.
+     *
+     * @param stored a KV service that returns values without decrypting them
+     * @param inClear called every few seconds with the prefixes that still hold unencrypted Secrets
+     */
+    public void adoptSecrets(KvService stored, MemberThreads threads, Consumer<List<String>> inClear) {
+        if (adoption != null) {
+            clearSecrets.searchIn(stored, inClear);
+            adoption.start(threads);
+        }
     }
 
     public EncryptionMetrics metrics() {
@@ -304,7 +325,9 @@ public final class MemberEncryption implements EncryptionRules.Source, AutoClose
         if (trials != null) {
             trials.close();
         }
-        clearSecrets.close();
+        if (adoption != null) {
+            adoption.close();
+        }
         timer.close(0);
     }
 }

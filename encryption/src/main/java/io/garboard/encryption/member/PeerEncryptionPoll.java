@@ -2,13 +2,13 @@ package io.garboard.encryption.member;
 
 import com.google.protobuf.ByteString;
 import io.garboard.core.command.EncryptionState;
+import io.garboard.core.encryption.rules.StateChanges;
 import io.garboard.core.peer.wire.PeerEncryptionResponse;
 import io.garboard.core.service.EncryptionService.MemberResponse;
 import io.garboard.encryption.config.EncryptionSettings;
 import io.garboard.encryption.keyring.Keyring;
 import io.garboard.encryption.keyring.UnwrappedKeyring;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -59,16 +59,19 @@ final class PeerEncryptionPoll {
         }
     }
 
-    /** Builds this member's response to a poll: its unwrapped epochs and its encryption settings. */
+    /**
+     * Builds this member's response to a poll: its unwrapped epochs and its encryption settings. The prefixes include
+     * those in effect, since a leader of 0.5.0 decrypts any that no member reports.
+     */
     static PeerEncryptionResponse ownResponse(
-            @Nullable EncryptionSettings settings, @Nullable UnwrappedKeyring unwrapped) {
+            @Nullable EncryptionSettings settings, EncryptionState state, @Nullable UnwrappedKeyring unwrapped) {
         PeerEncryptionResponse.Builder response = PeerEncryptionResponse.newBuilder();
         if (unwrapped != null) {
             response.setKeyringId(idOf(unwrapped.keyring())).addAllUnwrappedEpochs(unwrapped.unwrappedEpochs());
         }
         if (settings != null) {
             response.setConfigured(true)
-                    .addAllPrefixes(MemberEncryption.bytes(settings.prefixes()))
+                    .addAllPrefixes(StateChanges.wantedPrefixes(state, MemberEncryption.bytes(settings.prefixes())))
                     .setPassKubernetes(settings.passKubernetes());
         }
         return response.build();
@@ -81,28 +84,26 @@ final class PeerEncryptionPoll {
     /** Whether the replicated state already matches this member's encryption settings. */
     boolean isInEffect(EncryptionState state) {
         boolean passing = state.getRequiredValueStartsList().contains(EncryptionRules.KUBERNETES_MARK);
-        return sameAs(state.getSecretPrefixesList()) && (prefixes.isEmpty() || passing == passKubernetes);
-    }
-
-    private boolean sameAs(Collection<ByteString> others) {
-        return prefixes.equals(new HashSet<>(others));
+        return StateChanges.wantedPrefixes(state, prefixes).equals(Set.copyOf(state.getSecretPrefixesList()))
+                && (prefixes.isEmpty() || passing == passKubernetes);
     }
 
     /**
-     * Returns the responding members with other prefixes, another {@code passKubernetes}, or no settings. Once set, the
-     * cluster's encrypted prefixes change only if this list is empty; otherwise every leader change could change them.
-     * So in a rolling update the old prefixes stay in effect until all responding members have the new ones.
+     * Returns the responding members that want other prefixes, have another {@code passKubernetes}, or have no settings.
+     * Once encryption is on, settings take effect only if this list is empty; otherwise every leader change could turn it
+     * off or on. So in a rolling update the old settings stay in effect until all responding members have the new ones.
      */
-    List<String> dissenters(List<MemberResponse> responses) {
+    List<String> dissenters(EncryptionState state, List<MemberResponse> responses) {
         return responses.stream()
-                .filter(member -> member.response() != null && !agrees(member.response()))
+                .filter(member -> member.response() != null && !agrees(state, member.response()))
                 .map(MemberResponse::name)
                 .toList();
     }
 
-    private boolean agrees(PeerEncryptionResponse response) {
+    private boolean agrees(EncryptionState state, PeerEncryptionResponse response) {
         return response.getConfigured()
-                && sameAs(response.getPrefixesList())
+                && StateChanges.wantedPrefixes(state, prefixes)
+                        .equals(StateChanges.wantedPrefixes(state, response.getPrefixesList()))
                 && response.getPassKubernetes() == passKubernetes;
     }
 

@@ -22,6 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class EncryptionConfigFileTest {
 
@@ -56,7 +57,8 @@ final class EncryptionConfigFileTest {
                 .isEqualTo(example.getFileName().toString());
         assertThat(config.settings().prefixes()).containsExactly("/registry/secrets/");
         assertThat(config.settings().rotateDekEvery()).isEqualTo(Duration.ofDays(30));
-        assertThat(config.keepUnwrappedKeys()).contains(Duration.ofDays(1));
+        assertThat(config.keepUnwrappedKeys())
+                .isEqualTo(example.endsWith("local.yaml") ? Optional.empty() : Optional.of(Duration.ofDays(1)));
         assertThat(config.settings().decryptedValuesMib()).isEqualTo(32);
         try (KeyEncryptionService service = CATALOG.open(config.keyService())) {
             assertThat(service).isNotNull();
@@ -81,7 +83,7 @@ final class EncryptionConfigFileTest {
         assertThat(config)
                 .isEqualTo(new EncryptionConfig(
                         new KeyServiceSettings("local", Map.of("keyFile", "/k"), Duration.ofSeconds(3)),
-                        Optional.of(Duration.ofDays(1)),
+                        Optional.empty(),
                         new EncryptionSettings(
                                 List.of("/registry/secrets/"),
                                 false,
@@ -127,7 +129,65 @@ final class EncryptionConfigFileTest {
         assertThat(parse(SERVICE + "prefixes: [/a]\ndecrypt: true").settings().prefixes())
                 .isEmpty();
         assertThat(parse(SERVICE + "prefixes: [/a]\ndecrypt: false").settings().prefixes())
-                .containsExactly("/a");
+                .containsExactly("/registry/secrets/", "/a");
+    }
+
+    @Test
+    void onlyARemoteServiceRevokesDataKeysByDefault() throws Exception {
+        assertThat(parse("keyService: {provider: kms-v2, endpoint: 'unix:///s'}")
+                        .keepUnwrappedKeys())
+                .contains(Duration.ofDays(1));
+        assertThat(parse(SERVICE + "keepUnwrappedKeys: 1h").keepUnwrappedKeys()).contains(Duration.ofHours(1));
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "/registry/configmaps/|/registry/secrets/ /registry/configmaps/",
+                "/registry/configmaps/*|/registry/secrets/ /registry/configmaps/",
+                "/registry/configmaps/**, /registry/configmaps/|/registry/secrets/ /registry/configmaps/",
+                "/*/configmaps/*|/registry/secrets/ /*/configmaps/",
+                "/registry/|/registry/",
+                "/a/b, /a|/registry/secrets/ /a/b /a",
+                "vault, app-, secrets, tokens*, My_App/|/registry/secrets/ vault app- secrets tokens My_App/",
+                "''|/registry/secrets/"
+            })
+    void prefixesAddToTheSecrets(String listed, String encrypted) throws Exception {
+        assertThat(String.join(
+                        " ",
+                        parse(SERVICE + "prefixes: [" + listed + "]").settings().prefixes()))
+                .isEqualTo(encrypted);
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "configmaps",
+                "ConfigMap",
+                "configmap",
+                "deployments.apps",
+                "widgets.example.com",
+                "\u201c/registry/configmaps/\u201d",
+                "\u2018/registry/configmaps/\u2019",
+                "\u201e/registry/configmaps/\u201c",
+                "`/registry/configmaps/`",
+                "\u00a0/registry/configmaps/",
+                "/registry/configmaps/\u200b",
+                "/registry/configmaps/,",
+                "/registry/configmaps/ /registry/pods/",
+                "/registry/configmaps/.*",
+                "^/registry/configmaps/",
+                "/**/configmaps/",
+                "/registry/*.example.com/",
+                "/registry/{configmaps,pods}/",
+                "registry/configmaps/",
+                "/registry/ConfigMaps/"
+            })
+    void aPrefixThatWouldMatchNothingIsRefusedByName(String typed) {
+        assertThatThrownBy(() -> parse(SERVICE + "prefixes:\n  - '" + typed + "'"))
+                .hasMessageStartingWith("test.yaml, line ")
+                .hasMessageContaining("prefix '" + typed + "': ");
     }
 
     @Test
@@ -156,11 +216,9 @@ final class EncryptionConfigFileTest {
                 "'keyService: {}'|'provider' is missing in keyService",
                 "'keyService: {provider: local}'|provider 'local' needs 'keyFile'",
                 "'keyService: {provider: local, keyFile: [a]}'|keyFile must be a single value",
-                "'{keyService: {provider: local, keyFile: /k}, prefixes: []}'|prefixes is empty",
                 "'{keyService: {provider: local, keyFile: /k}, prefixes: [\"\"]}'|an empty prefix would be every key",
                 "'{keyService: {provider: local, keyFile: /k}, prefixes: /a /b}'|prefixes must be a list",
                 "'{keyService: {provider: local, keyFile: /k}, prefixes: default}'|prefixes must be a list",
-                "'{keyService: {provider: local, keyFile: /k}, prefixes: [/a/b, /a]}'|'/a/b' is covered by '/a'",
                 "'{keyService: {provider: local, keyFile: /k}, dataKeyRotation: 30}'|ms, s, m, h or d, or never",
                 "'{keyService: {provider: local, keyFile: /k}, dataKeyRotation: 1s}'|dataKeyRotation: '1s' (expected",
                 "'{keyService: {provider: local, keyFile: /k}, rewriteValuesPerSecond: 0}'|whole number from 1",

@@ -4,36 +4,30 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.garboard.core.command.EncryptionState;
-import io.garboard.core.task.MemberThreads;
 import io.garboard.etcd.mvcc.KeyValue;
-import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 
 class ClearSecretsTest {
 
     @Test
-    void secretsUnderADroppedPrefixAreReportedOnceTheyAreDecrypted() throws Exception {
-        AtomicReference<EncryptionState> state = new AtomicReference<>(EncryptionState.getDefaultInstance());
-        AtomicReference<List<String>> reported = new AtomicReference<>();
+    void secretsUnderAFormerPrefixAreFoundOnceTheyAreDecrypted() throws Exception {
+        AtomicReference<EncryptionState> state = new AtomicReference<>();
         StoredRows stored = new StoredRows();
-        ClearSecrets secrets = new ClearSecrets(state::get, true);
-        secrets.start(stored, MemberThreads.system(), reported::set);
-        // The test polls by itself.
-        secrets.close();
+        ClearSecrets secrets = new ClearSecrets(state::get);
+        secrets.searchIn(stored, prefixes -> {});
+
         stored.rows.add(row("ciphertext"));
         state.set(EncryptionState.newBuilder()
                 .setVersion(1)
+                .addSecretPrefixes(ByteString.copyFromUtf8("/registry/secrets/"))
                 .addFormerPrefixes(ByteString.copyFromUtf8("/a/secrets/"))
                 .build());
-        secrets.poll();
-        assertThat(reported.get()).isEmpty();
+        assertThat(secrets.refresh()).isEmpty();
 
         stored.rows.set(0, row("k8s\0\n\f\n\2v1\22\6Secret"));
         state.set(state.get().toBuilder().clearFormerPrefixes().build());
-        secrets.poll();
-
-        assertThat(reported.get()).containsExactly("/a/secrets/");
+        assertThat(secrets.refresh()).containsExactly(ByteString.copyFromUtf8("/a/secrets/"));
     }
 
     private static ByteString row(String value) {

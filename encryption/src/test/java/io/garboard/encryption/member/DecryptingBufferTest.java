@@ -47,20 +47,17 @@ class DecryptingBufferTest {
     private final SentRows sent = new SentRows();
     private final Outcome<RangeResponse> outcome = new Outcome<>();
     private EncryptionRules current = secrets("/secrets/");
-    private final EncryptedKv kv = new EncryptedKv(
-            stored,
-            new EncryptionRules.Source() {
-                @Override
-                public EncryptionRules current() {
-                    return current;
-                }
+    private final EncryptedKv kv = new EncryptedKv(stored, new EncryptionRules.Source() {
+        @Override
+        public EncryptionRules current() {
+            return current;
+        }
 
-                @Override
-                public void retryLater(int attempt, Runnable retry) {
-                    waiting.add(retry);
-                }
-            },
-            new ClearSecrets(EncryptionState::getDefaultInstance, false));
+        @Override
+        public void retryLater(int attempt, Runnable retry) {
+            waiting.add(retry);
+        }
+    });
 
     private static FakeKeyringSource openKeys() {
         try {

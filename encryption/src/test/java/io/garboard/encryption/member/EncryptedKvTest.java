@@ -49,20 +49,17 @@ class EncryptedKvTest {
     private final Deque<Object> requests = new ArrayDeque<>();
     private final FakeKeyringSource keys = openKeys();
     private EncryptionRules current = secrets(EncryptionState.getDefaultInstance());
-    private final EncryptedKv kv = new EncryptedKv(
-            new Waiting(),
-            new EncryptionRules.Source() {
-                @Override
-                public EncryptionRules current() {
-                    return current;
-                }
+    private final EncryptedKv kv = new EncryptedKv(new Waiting(), new EncryptionRules.Source() {
+        @Override
+        public EncryptionRules current() {
+            return current;
+        }
 
-                @Override
-                public void retryLater(int attempt, Runnable retry) {
-                    throw new IllegalStateException("nothing is to come");
-                }
-            },
-            new ClearSecrets(EncryptionState::getDefaultInstance, false));
+        @Override
+        public void retryLater(int attempt, Runnable retry) {
+            throw new IllegalStateException("nothing is to come");
+        }
+    });
 
     private static FakeKeyringSource openKeys() {
         try {

@@ -105,15 +105,17 @@ class PeerEncryptionPollTest {
 
     @Test
     void membersWithDifferentOrNoSettingsAreDissenters() {
-        assertThat(poll.dissenters(List.of(
-                        self(configured("/s/", "/t/")),
-                        other("m2", configured("/t/", "/s/")),
-                        other("m3", configured("/s/")),
-                        other("m4", answer -> {}),
-                        other("m5", answer -> configured("/s/", "/t/")
-                                .andThen(more -> more.setPassKubernetes(true))
-                                .accept(answer)),
-                        silent("m6"))))
+        assertThat(poll.dissenters(
+                        EncryptionState.getDefaultInstance(),
+                        List.of(
+                                self(configured("/s/", "/t/")),
+                                other("m2", configured("/t/", "/s/")),
+                                other("m3", configured("/s/")),
+                                other("m4", answer -> {}),
+                                other("m5", answer -> configured("/s/", "/t/")
+                                        .andThen(more -> more.setPassKubernetes(true))
+                                        .accept(answer)),
+                                silent("m6"))))
                 .containsExactly("m3", "m4", "m5");
     }
 

@@ -157,7 +157,7 @@ final class EncryptionWiring implements AutoCloseable {
         MemberEncryption encryption =
                 MemberEncryption.start(core, config.settings(), unwrapper, MemberThreads.system());
         meters.bind(encryption, core);
-        encryption.clearSecrets().start(stored, MemberThreads.system(), meters.secretsInClear());
+        encryption.adoptSecrets(stored, MemberThreads.system(), meters.secretsInClear());
         LOG.info(
                 "encryption: keyService={} prefixes={}",
                 provider,

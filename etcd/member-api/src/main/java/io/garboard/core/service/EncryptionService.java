@@ -60,6 +60,11 @@ public interface EncryptionService {
         return true;
     }
 
+    /** Whether every client's requests pass an encryption layer. A proxy's etcd may have other clients. */
+    default boolean seesAllClients() {
+        return true;
+    }
+
     /**
      * Sets the supplier of this member's keys and settings for responses to {@link #ask}. The store adds its own
      * fields. The supplier must not block.

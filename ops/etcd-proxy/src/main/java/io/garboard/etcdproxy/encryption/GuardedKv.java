@@ -1,10 +1,10 @@
 package io.garboard.etcdproxy.encryption;
 
-import com.google.protobuf.ByteString;
 import io.garboard.core.encryption.rules.KeyPrefixes;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.row.KeyValueRow;
 import io.garboard.core.row.ResponseBuffer;
+import io.garboard.core.service.KubernetesSecrets;
 import io.garboard.core.service.KvService;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.ResponseCallback;
@@ -61,25 +61,30 @@ final class GuardedKv implements KvService {
         return false;
     }
 
-    private boolean needsGuard(SharedState now, ByteString key) {
-        return configured.match(key) || now.prefixes().match(key);
+    private boolean needsGuard(SharedState now, PutRequest put) {
+        return isToBeEncrypted(put) || now.prefixes().match(put.getKey());
     }
 
-    /** Whether the key is under a configured prefix for which encryption has not started yet. */
-    private boolean isPending(SharedState now, ByteString key) {
-        return configured.match(key)
-                && !KeyPrefixes.of(now.state().getSecretPrefixesList()).match(key);
+    /** Whether this proxy's configuration asks to encrypt the put, as it does for a Secret under any prefix. */
+    private boolean isToBeEncrypted(PutRequest put) {
+        return configured.match(put.getKey()) || (!configured.isEmpty() && KubernetesSecrets.isSecret(put));
     }
 
-    private static boolean puts(TxnRequest txn, Predicate<ByteString> keys) {
+    /** Whether the put is to be encrypted, under a prefix for which encryption has not started yet. */
+    private boolean isPending(SharedState now, PutRequest put) {
+        return isToBeEncrypted(put)
+                && !KeyPrefixes.of(now.state().getSecretPrefixesList()).match(put.getKey());
+    }
+
+    private static boolean puts(TxnRequest txn, Predicate<PutRequest> test) {
         return Stream.concat(txn.getSuccessList().stream(), txn.getFailureList().stream())
-                .anyMatch(operation -> puts(operation, keys));
+                .anyMatch(operation -> puts(operation, test));
     }
 
-    private static boolean puts(RequestOp operation, Predicate<ByteString> keys) {
+    private static boolean puts(RequestOp operation, Predicate<PutRequest> test) {
         return switch (operation.getRequestCase()) {
-            case REQUEST_PUT -> keys.test(operation.getRequestPut().getKey());
-            case REQUEST_TXN -> puts(operation.getRequestTxn(), keys);
+            case REQUEST_PUT -> test.test(operation.getRequestPut());
+            case REQUEST_TXN -> puts(operation.getRequestTxn(), test);
             default -> false;
         };
     }
@@ -108,7 +113,7 @@ final class GuardedKv implements KvService {
         if (!isCurrent(callback)) {
             return;
         }
-        if (!needsGuard(now, request.getKey())) {
+        if (!needsGuard(now, request)) {
             upstream.put(context, request, callback);
         } else if (!now.rules().allow(request)) {
             shared.failOutdated(callback);
@@ -125,7 +130,7 @@ final class GuardedKv implements KvService {
         if (!isCurrent(callback)) {
             return;
         }
-        if (!puts(request, key -> needsGuard(now, key))) {
+        if (!puts(request, put -> needsGuard(now, put))) {
             upstream.txn(context, request, callback);
         } else if (!now.rules().allow(request)) {
             shared.failOutdated(callback);
@@ -142,7 +147,7 @@ final class GuardedKv implements KvService {
         }
         // Outside a rollout, refuse a put under a prefix that is not encrypted yet. Still send the comparison, so that
         // the put is retried if encryption has just started.
-        if (!rollout.isInProgress() && puts(txn, key -> isPending(now, key))) {
+        if (!rollout.isInProgress() && puts(txn, put -> isPending(now, put))) {
             sendIfCurrent(
                     context,
                     now,

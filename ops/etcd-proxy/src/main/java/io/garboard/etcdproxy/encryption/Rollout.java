@@ -1,10 +1,11 @@
 package io.garboard.etcdproxy.encryption;
 
+import io.garboard.core.command.EncryptionState;
+import io.garboard.core.encryption.rules.StateChanges;
 import io.garboard.core.peer.wire.PeerEncryptionResponse;
 import io.garboard.encryption.member.EncryptionClock;
 import io.garboard.etcdproxy.encryption.ProxyRegister.Register;
 import io.garboard.etcdproxy.encryption.ProxyRegister.Registered;
-import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
@@ -91,8 +92,10 @@ final class Rollout {
     private boolean hasOtherConfig(Registered proxy) {
         PeerEncryptionResponse own = ownStatus.get();
         PeerEncryptionResponse other = proxy.presence().getEncryption();
+        EncryptionState state = shared.current().state();
         return !proxy.self()
-                && (!Set.copyOf(other.getPrefixesList()).equals(Set.copyOf(own.getPrefixesList()))
+                && (!StateChanges.wantedPrefixes(state, other.getPrefixesList())
+                                .equals(StateChanges.wantedPrefixes(state, own.getPrefixesList()))
                         || other.getPassKubernetes() != own.getPassKubernetes());
     }
 }

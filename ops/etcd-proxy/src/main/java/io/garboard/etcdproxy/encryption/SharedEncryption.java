@@ -179,6 +179,11 @@ public final class SharedEncryption implements EncryptionService, AutoCloseable 
     }
 
     @Override
+    public boolean seesAllClients() {
+        return false;
+    }
+
+    @Override
     public void plainRows(RowDecryptor plainRows) {
         // No decryptor is needed: the upstream etcd computes its hashes over the ciphertext.
     }

@@ -28,6 +28,11 @@ final class Clients {
     static final String END = "/c0";
     private static final List<String> KEYS = List.of("/a/1", "/a/2", "/a/3", "/b/1", "/b/2", "/c/1");
 
+    /** Secrets of control planes that no setting names. */
+    private static final List<String> SECRETS = List.of("/c/secrets/n/1", "/c/t/secrets/n/1");
+
+    private static final String SECRET_START = "{\"kind\":\"Secret\",\"apiVersion\":\"v1\"";
+
     record Write(String key, String value) {}
 
     /** The acknowledged writes by revision. The store responds at once, so no other write has been applied. */
@@ -64,7 +69,7 @@ final class Clients {
             }
         }
         if (!serving.isEmpty() && world.oneIn(2)) {
-            write(world.pick(serving), world.pick(KEYS));
+            write(world.pick(serving), world.pick(world.oneIn(4) ? SECRETS : KEYS));
         } else if (!serving.isEmpty()) {
             list(world.pick(serving));
         }
@@ -74,13 +79,20 @@ final class Clients {
         KEYS.forEach(key -> write(machine, key));
     }
 
-    private void write(Machine machine, String key) {
-        Write write = new Write(key, "v" + ++written + "x".repeat(world.oneIn(4) ? 2_000 : 0));
+    static boolean isKubernetesSecret(String key) {
+        return key.contains("/secrets/");
+    }
+
+    void write(Machine machine, String key) {
+        Write write = new Write(
+                key,
+                (isKubernetesSecret(key) ? SECRET_START : "") + "v" + ++written
+                        + "x".repeat(world.oneIn(4) ? 2_000 : 0));
         PutRequest request = PutRequest.newBuilder()
                 .setKey(ByteString.copyFromUtf8(key))
                 .setValue(ByteString.copyFromUtf8(write.value))
                 .build();
-        boolean isSecret = promised.stream().anyMatch(key::startsWith);
+        boolean isSecret = promised.stream().anyMatch(prefix -> key.startsWith(prefix) || isKubernetesSecret(key));
         send(
                 callback -> machine.clients.kv().put(RequestContext.INTERNAL, request, callback),
                 (PutResponse response) -> {

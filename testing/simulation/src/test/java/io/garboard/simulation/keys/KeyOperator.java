@@ -8,7 +8,6 @@ import io.garboard.simulation.keys.World.Promise;
 import java.io.IOException;
 import java.util.List;
 import java.util.NavigableMap;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -153,19 +152,28 @@ final class KeyOperator {
     /** Waits until the stored values are as the configuration says. */
     private void settle() throws IOException {
         List<String> wanted = prefixes == null ? List.of() : prefixes;
-        world.await(
-                Promise.NO_PLAINTEXT,
-                120,
-                "the stored values are rewritten",
-                () -> Set.copyOf(MemberEncryption.texts(site.state.getSecretPrefixesList()))
-                                .equals(Set.copyOf(wanted))
+        world.await(Promise.NO_PLAINTEXT, 120, "the stored values are rewritten", () -> {
+            List<String> encrypted = MemberEncryption.texts(site.state.getSecretPrefixesList());
+            if (wanted.isEmpty()) {
+                return encrypted.isEmpty()
                         && (site.inUse().isEmpty()
-                                || site.state.getReencryption().getComplete()));
+                                || site.state.getReencryption().getComplete());
+            }
+            // A proxy leaves stored Secrets alone until it writes one.
+            return encrypted.containsAll(wanted)
+                    && site.state.getReencryption().getComplete()
+                    && (site.hasProxies
+                            || site.store.rows(Clients.FIRST, Clients.END, 0).stream()
+                                    .allMatch(row -> Clients.isEncrypted(row)
+                                            || !Clients.isKubernetesSecret(
+                                                    row.getKey().toStringUtf8())));
+        });
+        List<String> encrypted = MemberEncryption.texts(site.state.getSecretPrefixesList());
         for (KeyValue row : site.hasProxies ? site.store.rows(Clients.FIRST, Clients.END, 0) : site.store.history()) {
             String key = row.getKey().toStringUtf8();
             world.require(
                     Promise.NO_PLAINTEXT,
-                    Clients.isEncrypted(row) == wanted.stream().anyMatch(key::startsWith),
+                    Clients.isEncrypted(row) == encrypted.stream().anyMatch(key::startsWith),
                     () -> key + " is not rewritten at revision " + row.getModRevision());
         }
     }

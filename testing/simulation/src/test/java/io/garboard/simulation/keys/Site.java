@@ -123,6 +123,12 @@ final class Site {
         if (next.getVersion() < state.getVersion()) {
             return;
         }
+        world.require(
+                Promise.NO_PLAINTEXT,
+                next.getVersion() == state.getVersion()
+                        || next.getSecretPrefixesList().containsAll(state.getSecretPrefixesList())
+                        || configured().stream().allMatch(machine -> machine.prefixes.isEmpty()),
+                () -> "a prefix is decrypted without decrypt: true");
         boolean isSameKeyring = next.getKeyring().equals(state.getKeyring());
         state = next;
         if (isSameKeyring) {

@@ -1,11 +1,16 @@
 package io.garboard.core.encryption.rules;
 
+import com.google.protobuf.ByteString;
 import io.garboard.core.command.EncryptionChange;
 import io.garboard.core.command.EncryptionState;
 import io.garboard.core.command.Reencryption;
 import io.garboard.core.command.RewriteRows;
 import io.garboard.core.row.Revision;
 import java.util.Arrays;
+import java.util.Collection;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Pure functions that compute the next replicated encryption state. */
@@ -42,6 +47,16 @@ public final class StateChanges {
                     .setEndRevision(revision));
         }
         return next.build();
+    }
+
+    /**
+     * Returns the prefixes that a configuration asks for. A prefix stays encrypted when it leaves the configuration: only
+     * an empty one, which stands for {@code decrypt: true}, asks for less than the state has.
+     */
+    public static Set<ByteString> wantedPrefixes(EncryptionState state, Collection<ByteString> configured) {
+        Set<ByteString> wanted = new LinkedHashSet<>(configured.isEmpty() ? List.of() : state.getSecretPrefixesList());
+        wanted.addAll(configured);
+        return wanted;
     }
 
     /** Whether {@code step} is the next step of the running re-encryption. */
