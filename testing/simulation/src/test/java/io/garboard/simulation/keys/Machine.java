@@ -139,6 +139,8 @@ final class Machine {
         }
         return keyringStatus()
                 .lines()
+                // A proxy's report of another control plane's Secrets is no problem of the keys.
+                .filter(line -> !line.contains("stay in clear"))
                 .filter(line -> line.startsWith("WARNING") || line.matches("key service: (?!ok).*"))
                 .collect(Collectors.joining("\n"));
     }

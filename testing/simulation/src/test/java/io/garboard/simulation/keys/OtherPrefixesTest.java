@@ -99,12 +99,12 @@ class OtherPrefixesTest {
         clients.write(proxy, KEY);
         restartAll(CONFIGURED);
         assertThat(stored(KEY)).singleElement().matches(row -> !Clients.isEncrypted(row));
-        assertThat(proxy.warnings()).contains("Secrets under /c/x/secrets/ stay in clear");
+        assertThat(proxy.keyringStatus()).contains("Secrets under /c/x/secrets/ stay in clear");
 
         clients.write(proxy, KEY + "0");
         world.sleep(15_000);
         assertThat(stored(KEY)).singleElement().matches(Clients::isEncrypted);
-        assertThat(proxy.warnings()).isEmpty();
+        assertThat(proxy.keyringStatus()).doesNotContain("WARNING");
     }
 
     @ParameterizedTest
