@@ -3,6 +3,7 @@ package io.garboard.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.garboard.encryption.cipher.ValueCipher;
+import io.garboard.encryption.member.MemberEncryption;
 import io.garboard.etcd.mvcc.KeyValue;
 import io.garboard.spi.storage.StorageException;
 import java.io.IOException;
@@ -102,7 +103,13 @@ final class ModelRestore {
     }
 
     private void checkStoredRows() throws Exception {
-        List<String> prefixes = cluster.settings.prefixes();
+        // A prefix of the restored state stays encrypted, unless the settings ask to decrypt.
+        List<String> prefixes = cluster.settings.prefixes().isEmpty()
+                ? List.of()
+                : MemberEncryption.texts(cluster.leader().ports.state().getSecretPrefixesList());
+        assertThat(prefixes.containsAll(cluster.settings.prefixes()))
+                .as("%s", prefixes)
+                .isTrue();
         assertThat(cluster.epochsInUse())
                 .as(Objects.requireNonNull(cluster.leader().encryption.keyringAdmin())
                         .status())
