@@ -93,6 +93,9 @@ final class PeerConnection {
     private void handshake(Channel channel, @Nullable PeerTls tls) throws IOException {
         Future<?> secured = channel.newSucceededFuture();
         if (peer.isTls()) {
+            if (tls != null) {
+                tls.closeWhenRevoked(channel);
+            }
             SslHandler ssl = PeerTls.clientContext(tls, peer.host()).newHandler(channel.alloc(), peer.host(), -1);
             channel.pipeline().addLast(ssl);
             secured = ssl.handshakeFuture();

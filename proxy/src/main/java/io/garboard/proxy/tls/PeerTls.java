@@ -2,6 +2,7 @@ package io.garboard.proxy.tls;
 
 import com.linecorp.armeria.server.ServerBuilder;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.netty.channel.Channel;
 import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
 import java.time.InstantSource;
@@ -49,6 +50,11 @@ public final class PeerTls {
         }
         TlsConfig none = TlsConfig.of(TlsConfig.NO_FILE, TlsConfig.NO_FILE);
         return new ReloadingTls(none, AllowedNames.ANY, false, InstantSource.system()).clientContext(host, true);
+    }
+
+    /** Closes an outgoing connection once the CRL revokes the peer's certificate. Call before its handshake. */
+    public void closeWhenRevoked(Channel connection) {
+        client.closeWhenRevoked(connection);
     }
 
     /** Reloads changed TLS files every few seconds, until the returned future is cancelled. */

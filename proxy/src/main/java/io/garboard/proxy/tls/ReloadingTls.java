@@ -7,6 +7,7 @@ import com.linecorp.armeria.server.ServerTlsConfig;
 import com.linecorp.armeria.server.ServerTlsConfigBuilder;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.netty.channel.Channel;
 import io.netty.handler.ssl.ApplicationProtocolConfig;
 import io.netty.handler.ssl.ApplicationProtocolConfig.Protocol;
 import io.netty.handler.ssl.ApplicationProtocolConfig.SelectedListenerFailureBehavior;
@@ -34,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Provides TLS from files that are reloaded at runtime: the certificate, its key, the trusted CAs and the CRL. New
- * connections use the latest valid contents, and open connections are unaffected. If new contents are unusable, the
+ * connections use the latest valid contents, and a new CRL closes the open ones that it revokes. If new contents are unusable, the
  * error is logged once and the old ones stay in use. Thread-safe.
  */
 public final class ReloadingTls implements TlsProvider {
@@ -44,6 +45,7 @@ public final class ReloadingTls implements TlsProvider {
     private final TlsConfig config;
     private final AllowedNames allowed;
     private final InstantSource clock;
+    private final RevocableConnections connections = new RevocableConnections();
 
     // The key pair, the CAs and the CRL reload independently, so that a broken key does not delay a revocation.
     private final WatchedFiles<Optional<TlsKeyPair>> identity;
@@ -94,7 +96,11 @@ public final class ReloadingTls implements TlsProvider {
     }
 
     public void reloadIfChanged() {
+        Set<BigInteger> before = revoked.get();
         revoked.reloadIfChanged();
+        if (!before.containsAll(revoked.get())) {
+            connections.close(revoked.get());
+        }
         trusted.reloadIfChanged();
         identity.reloadIfChanged();
     }
@@ -152,6 +158,14 @@ public final class ReloadingTls implements TlsProvider {
             tls.allowsUnsafeCiphers(true);
         }
         server.tlsProvider(this, tls.build());
+        server.childChannelPipelineCustomizer(pipeline -> closeWhenRevoked(pipeline.channel()));
+    }
+
+    /** Closes the connection once the CRL revokes the other side's certificate. Call before its handshake. */
+    void closeWhenRevoked(Channel connection) {
+        if (config.clientCrlFile() != null) {
+            connections.add(connection);
+        }
     }
 
     /**

@@ -25,6 +25,8 @@ import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Who trusts whom between members. Member 1 calls, member 2 is called, unless a test says otherwise. */
 class PeerTlsTest {
@@ -260,6 +262,35 @@ class PeerTlsTest {
         TestPeer two = peer(2, TlsConfigs.forPeers(revoking.apply(server)));
         reached(peer(1, files("one", OLD.issue("a", HERE), OLD)), two);
         assertThat(failure(peer(3, files("three", bad, OLD)), two)).isNotEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aNewCrlClosesOpenConnections(boolean incoming) throws Exception {
+        OLD.writeRevocations(file("crl"));
+        TlsConfig own = files("one", OLD.issue("a", HERE), OLD).server();
+        TestPeer revoking = peer(
+                1,
+                TlsConfigs.forPeers(new TlsConfig(
+                        own.certFile(),
+                        own.keyFile(),
+                        own.trustedCaFile(),
+                        true,
+                        file("crl"),
+                        AllowedNames.ANY,
+                        List.of(),
+                        own.minVersion(),
+                        null)));
+        TlsKeyPair bad = OLD.issue("b", HERE);
+        TestPeer revoked = peer(2, files("two", bad, OLD));
+        TestPeer caller = incoming ? revoked : revoking;
+        TestPeer called = incoming ? revoking : revoked;
+        reached(caller, called);
+
+        OLD.writeRevocations(file("crl"), bad.certificateChain().get(0));
+        revoking.network.reloadTls();
+
+        TestPeer.await("the link is down", () -> caller.network.activeSinceNanos(called.id) == 0);
     }
 
     @Test
