@@ -41,14 +41,14 @@ groups:
           runbook: troubleshooting.md#problems-by-code
       # These two cover the problems that have no rule of their own.
       - alert: GarboardUrgentProblem
-        expr: garboard_problem{severity="urgent", code!~"member_down|no_quorum|.*_alarm|member_waiting|apply_stalled|writes_refused|backend_damaged|keyring_closed|key_service_down|values_unreadable|secrets_in_clear|backup_(late|differs|unreadable)"} == 1
+        expr: garboard_problem{severity="urgent", code!~"member_down|no_quorum|.*_alarm|member_waiting|apply_stalled|writes_refused|backend_damaged|keyring_closed|key_service_down|values_unreadable|backup_(late|differs|unreadable)"} == 1
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.instance }} reports {{ $labels.code }}: run garboard status.'
           runbook: troubleshooting.md#problems-by-code
       - alert: GarboardProblem
-        expr: garboard_problem{code=~"backup_failing|backup_store_split|history_fills_quota|.*_port_open|password_empty|peers_trust_clients|learner_down|setting_left_behind|writes_may_be_missing|member_lagging|handshakes_fail|.*_differ"} == 1
+        expr: garboard_problem{code=~"backup_failing|backup_store_split|history_fills_quota|peer_port_open|peers_trust_clients|learner_down|setting_left_behind|writes_may_be_missing|member_lagging|handshakes_fail|.*_differ"} == 1
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -166,12 +166,6 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} cannot read or write encrypted values: its key service is down, or lacks the key.'
           runbook: encryption.md#troubleshooting
-      - alert: GarboardSecretsInClear
-        expr: garboard_encryption_secrets_in_clear == 1
-        labels: {severity: critical}
-        annotations:
-          summary: 'Secrets under {{ $labels.prefix }} are not encrypted on {{ $labels.instance }}: name their control plane with --kubernetes-prefix, or add the prefix to the encryption config.'
-          runbook: encryption.md#other-prefixes
       - alert: GarboardValuesUnreadable
         expr: |
           garboard_encryption_unreadable_rows and on (job, instance) garboard_problem{code="values_unreadable"} == 1

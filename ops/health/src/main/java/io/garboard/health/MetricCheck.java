@@ -102,10 +102,6 @@ public final class MetricCheck implements Check {
             found.accept(ProblemCode.MEMORY_NEARLY_FULL.of(
                     "Keys and leases nearly fill the heap: they need a memory limit of " + mebibytes + "Mi"));
         }
-        raised("garboard_encryption_secrets_in_clear", "prefix")
-                .forEach(prefix -> found.accept(ProblemCode.SECRETS_IN_CLEAR
-                        .of("Secrets under " + prefix + " are not encrypted")
-                        .about(prefix)));
         raised("garboard_tls_reload_failed", "use")
                 .forEach(use -> found.accept(ProblemCode.TLS_RELOAD_FAILED
                         .of("The changed " + use + " TLS files cannot be used")

@@ -107,11 +107,6 @@ public enum ProblemCode {
             0,
             "self-managed.md#decisions",
             "Correct the file before the member restarts: it cannot start with it."),
-    SECRETS_IN_CLEAR(
-            Severity.URGENT,
-            0,
-            "encryption.md#other-prefixes",
-            "Name their control plane with --kubernetes-prefix, or add the prefix to the encryption config."),
     BACKUP_LATE(
             Severity.URGENT,
             300,

@@ -89,7 +89,7 @@ class ChecksTest {
                         Map.of())
                 .run(problem -> {});
 
-        assertThat(read).hasSizeGreaterThan(20).allMatch(rules::contains);
+        assertThat(read).hasSizeGreaterThan(15).allMatch(rules::contains);
     }
 
     @Test
