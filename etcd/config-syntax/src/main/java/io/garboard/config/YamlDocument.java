@@ -29,6 +29,7 @@ public final class YamlDocument {
 
     private final String file;
     private final List<String> ambiguities = new ArrayList<>();
+    private final List<Ignored> ignored = new ArrayList<>();
     private final Optional<Node> root;
     private final Map<String, String> literal = new LinkedHashMap<>();
 
@@ -46,11 +47,29 @@ public final class YamlDocument {
                     }
                 }
             }
-            resolve(root.get(), 0);
+            resolve(root.get(), "", 0);
         }
         if (documents.size() > 1) {
             ambiguities.add(at(documents.get(1)) + "only the first YAML document is read; remove the --- above");
+            for (Node later : documents.subList(1, documents.size())) {
+                if (later instanceof MappingNode mapping) {
+                    mapping.getValue().stream()
+                            .filter(field -> field.getKeyNode() instanceof ScalarNode)
+                            .forEach(field -> ignored.add(new Ignored("", field)));
+                }
+            }
         }
+    }
+
+    /**
+     * A field that {@link #root} lacks, for one of the {@link #ambiguities}.
+     *
+     * @param section the key of the mapping that had it; empty at the top
+     */
+    public record Ignored(String section, NodeTuple field) {}
+
+    public List<Ignored> ignored() {
+        return List.copyOf(ignored);
     }
 
     /** Returns the root node; empty for an empty file. All mappings have unique scalar keys and no merge keys. */
@@ -116,23 +135,26 @@ public final class YamlDocument {
         return true;
     }
 
-    private void resolve(Node node, int depth) throws InvalidConfigException {
+    private void resolve(Node node, String section, int depth) throws InvalidConfigException {
         if (depth > DEPTH_MAX) {
             throw new InvalidConfigException(at(node) + "nested too deeply; remove the alias that contains itself");
         }
         if (node instanceof SequenceNode sequence) {
             for (Node item : sequence.getValue()) {
-                resolve(item, depth + 1);
+                resolve(item, section, depth + 1);
             }
         } else if (node instanceof MappingNode mapping) {
             for (NodeTuple field : mapping.getValue()) {
-                resolve(field.getValueNode(), depth + 1);
+                resolve(
+                        field.getValueNode(),
+                        field.getKeyNode() instanceof ScalarNode key ? key.getValue() : "",
+                        depth + 1);
             }
-            mapping.setValue(flatten(mapping));
+            mapping.setValue(flatten(mapping, section));
         }
     }
 
-    private List<NodeTuple> flatten(MappingNode mapping) throws InvalidConfigException {
+    private List<NodeTuple> flatten(MappingNode mapping, String section) throws InvalidConfigException {
         Map<String, NodeTuple> own = new LinkedHashMap<>();
         Map<String, NodeTuple> all = new LinkedHashMap<>();
         for (NodeTuple field : mapping.getValue()) {
@@ -142,11 +164,16 @@ public final class YamlDocument {
             if (key.getValue().equals("<<")) {
                 for (NodeTuple merged : merged(field.getValueNode())) {
                     // Ambiguous: in YAML the explicit key wins, but in etcd's parser the later one does.
-                    noteConflict(own.get(key(merged)), merged, "overrides a later merge key; put << first");
+                    if (noteConflict(own.get(key(merged)), merged, "overrides a later merge key; put << first")) {
+                        ignored.add(new Ignored(section, merged));
+                    }
                     all.put(key(merged), merged);
                 }
             } else {
-                noteConflict(own.put(key.getValue(), field), field, "is duplicated; remove one");
+                NodeTuple earlier = own.put(key.getValue(), field);
+                if (earlier != null && noteConflict(earlier, field, "is duplicated; remove one")) {
+                    ignored.add(new Ignored(section, earlier));
+                }
             }
         }
         all.putAll(own);
@@ -164,10 +191,12 @@ public final class YamlDocument {
         return List.copyOf(fields.values());
     }
 
-    private void noteConflict(@Nullable NodeTuple earlier, NodeTuple later, String message) {
-        if (earlier != null && !isSame(earlier.getValueNode(), later.getValueNode())) {
-            ambiguities.add(at(earlier.getKeyNode()) + "'" + key(earlier) + "' " + message);
+    private boolean noteConflict(@Nullable NodeTuple earlier, NodeTuple later, String message) {
+        if (earlier == null || isSame(earlier.getValueNode(), later.getValueNode())) {
+            return false;
         }
+        ambiguities.add(at(earlier.getKeyNode()) + "'" + key(earlier) + "' " + message);
+        return true;
     }
 
     private static boolean isSame(Node one, Node other) {

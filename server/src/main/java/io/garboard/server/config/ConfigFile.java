@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.UnaryOperator;
 import org.snakeyaml.engine.v2.nodes.MappingNode;
 import org.snakeyaml.engine.v2.nodes.Node;
 import org.snakeyaml.engine.v2.nodes.NodeTuple;
@@ -26,11 +27,12 @@ import org.snakeyaml.engine.v2.nodes.SequenceNode;
 /**
  * Reads etcd's configuration file. A key is a flag's name; TLS, sockets and discovery have their own sections. A
  * duration is in Go's syntax, or in nanoseconds as etcd writes it. A list is a YAML list or comma-separated text. As in
- * etcd, an unknown key is normally not an error, but here it causes a warning.
+ * etcd, an unknown key is normally not an error, but here it causes a warning, unless it is one of the {@link LostKeys}.
  */
 final class ConfigFile {
 
     private final FlagValues.Builder values = new FlagValues.Builder();
+    private final LostKeys lost = new LostKeys();
     private final List<String> warnings;
     private final Path file;
 
@@ -39,17 +41,33 @@ final class ConfigFile {
         this.warnings = warnings;
     }
 
-    /** Reads {@code file}, and adds a message to {@code warnings} for each unknown or obsolete key. */
-    static FlagValues read(Path file, List<String> warnings) throws ConfigException {
-        return read(file, warnings, true);
+    /**
+     * Reads {@code file}, and adds a message to {@code warnings} for each unknown or obsolete key.
+     *
+     * @param texts translates the file's texts
+     * @param beside the command line and the environment, of which Garboard's own flags are added
+     */
+    static FlagValues read(Path file, UnaryOperator<String> texts, FlagValues beside, List<String> warnings)
+            throws ConfigException {
+        ConfigFile reader = read(file, warnings, true);
+        FlagValues inFile = reader.values.build().mapTexts(texts);
+        FlagValues all = inFile.withOwnOf(beside);
+        for (Flag flag : ServerFlags.all()) {
+            if (!inFile.isEmpty(flag.name()) && !inFile.hasSameValue(flag.name(), all)) {
+                throw new ConfigException("--" + flag.name() + " or " + flag.environmentVariable()
+                        + " conflicts with another value in " + file + ": remove one of them");
+            }
+        }
+        reader.lost.refuseIfMissed(all, file);
+        return all;
     }
 
     /** Reads a partial configuration, such as a cluster file. Skips the check of the data directory. */
     static FlagValues readPart(Path file, List<String> warnings) throws ConfigException {
-        return read(file, warnings, false);
+        return read(file, warnings, false).values.build();
     }
 
-    private static FlagValues read(Path file, List<String> warnings, boolean whole) throws ConfigException {
+    private static ConfigFile read(Path file, List<String> warnings, boolean whole) throws ConfigException {
         String text;
         try {
             text = TextFiles.read(file);
@@ -58,7 +76,7 @@ final class ConfigFile {
         }
         ConfigFile reader = new ConfigFile(file, warnings);
         reader.readAll(text, whole);
-        return reader.values.build();
+        return reader;
     }
 
     private void readAll(String text, boolean whole) throws ConfigException {
@@ -69,6 +87,7 @@ final class ConfigFile {
             throw new ConfigException("improperly formatted configuration file: " + e.getMessage(), e);
         }
         warnings.addAll(document.ambiguities());
+        document.ignored().forEach(lost::addIgnored);
         if (document.root().isEmpty()) {
             return;
         }
@@ -76,7 +95,7 @@ final class ConfigFile {
             String key = YamlDocument.key(field);
             Map<String, String> section = ConfigKeys.SECTIONS.get(lower(key));
             if (section == null) {
-                readFlag(lower(key), key, field.getValueNode());
+                readFlag(lower(key), "", key, field.getValueNode());
             } else {
                 readSection(key, section, field.getValueNode());
             }
@@ -118,7 +137,7 @@ final class ConfigFile {
                 throw new ConfigException(
                         "unknown key " + path + " in " + file + ": expected one of " + new TreeSet<>(section.keySet()));
             }
-            readFlag(section.getOrDefault(lower(key), lower(path)), path, field.getValueNode());
+            readFlag(section.getOrDefault(lower(key), lower(path)), name, key, field.getValueNode());
         }
     }
 
@@ -139,7 +158,8 @@ final class ConfigFile {
         return key.toLowerCase(Locale.ROOT);
     }
 
-    private void readFlag(String flagName, String shownAs, Node value) throws ConfigException {
+    private void readFlag(String flagName, String section, String key, Node value) throws ConfigException {
+        String shownAs = section.isEmpty() ? key : section + "." + key;
         Optional<Successor> successor = RemovedFlags.successor(flagName);
         Flag flag = successor
                 .map(Successor::flag)
@@ -147,6 +167,7 @@ final class ConfigFile {
                 .orElse(null);
         if (flag == null) {
             skip(shownAs, value);
+            lost.addUnknown(section, key, value);
             return;
         }
         Flag.Type type = successor.filter(Successor::isBoolean).isPresent() ? Flag.Type.BOOL : flag.type();

@@ -8,18 +8,21 @@ import io.garboard.server.flags.Flag.Section;
 import io.garboard.server.flags.FlagException;
 import io.garboard.server.flags.FlagValues;
 import io.garboard.server.flags.GoFlagParser;
+import io.garboard.server.flags.NearMisses;
 import io.garboard.server.flags.ServerFlags;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
  * Turns command line, environment and file into a {@link ServerConfig}, with etcd's precedence: a configuration file
- * replaces all flags and variables; otherwise a flag and its variable together are an error.
+ * replaces etcd's flags and variables, and a flag and its variable together are an error. Garboard's own flags and
+ * variables also apply beside a file.
  */
 public final class ConfigLoader {
 
@@ -61,6 +64,12 @@ public final class ConfigLoader {
      */
     public static Parsed parse(List<String> arguments, Map<String, String> environment)
             throws FlagException, ConfigException {
+        return parse(arguments, environment, UnaryOperator.identity());
+    }
+
+    /** @param fileTexts translates the texts in the configuration file */
+    static Parsed parse(List<String> arguments, Map<String, String> environment, UnaryOperator<String> fileTexts)
+            throws FlagException, ConfigException {
         GoFlagParser.Result line = GoFlagParser.parse(arguments);
         FlagValues flags = line.values().build();
         if (line.helpAsked()) {
@@ -76,10 +85,37 @@ public final class ConfigLoader {
             warnings.addAll(Environment.apply(environment, line.values()));
             values = line.values().build();
         } else {
-            values = ConfigFile.read(Path.of(file), warnings);
+            warnings.addAll(Environment.apply(Environment.own(environment), line.values()));
+            values = ConfigFile.read(Path.of(file), fileTexts, line.values().build(), warnings);
             warnings.addAll(ignoredBesideFile(flags, environment));
         }
+        refuseNearMisses(environment, values, !file.isEmpty());
         return new Parsed(Request.SERVE, values, !file.isEmpty(), List.copyOf(warnings), line.shown());
+    }
+
+    private static void refuseNearMisses(Map<String, String> environment, FlagValues values, boolean besideFile)
+            throws ConfigException {
+        for (Map.Entry<String, Flag> miss : Environment.nearMisses(environment).entrySet()) {
+            Flag meant = miss.getValue();
+            if ((meant.isOwn() || !besideFile)
+                    && NearMisses.isLost(meant, environment.getOrDefault(miss.getKey(), ""), values)) {
+                throw new ConfigException("unknown environment variable " + miss.getKey() + ": rename it to "
+                        + meant.environmentVariable() + ", or unset it");
+            }
+        }
+    }
+
+    /** Returns Garboard's own flags that the command line or the environment sets beside a configuration file. */
+    static List<String> ownBesideFile(List<String> arguments, Map<String, String> environment) throws FlagException {
+        FlagValues.Builder given = GoFlagParser.parse(arguments).values();
+        var unused = Environment.apply(Environment.own(environment), given);
+        FlagValues values = given.build();
+        return configFile(values, environment).isEmpty()
+                ? List.of()
+                : ServerFlags.all().stream()
+                        .filter(flag -> flag.isOwn() && !values.isEmpty(flag.name()))
+                        .map(flag -> "--" + flag.name())
+                        .toList();
     }
 
     /** Returns the path of the configuration file, or an empty string without one. */
@@ -94,7 +130,7 @@ public final class ConfigLoader {
     private static List<String> ignoredBesideFile(FlagValues flags, Map<String, String> environment) {
         List<String> ignored = new ArrayList<>();
         for (Flag flag : ServerFlags.all()) {
-            if (flag.name().equals("config-file") || flag.name().equals("version")) {
+            if (flag.isOwn() || flag.name().equals("config-file") || flag.name().equals("version")) {
                 continue;
             }
             if (flags.isExplicit(flag.name())) {
@@ -107,7 +143,7 @@ public final class ConfigLoader {
         return ignored.isEmpty()
                 ? List.of()
                 : List.of("ignoring " + String.join(", ", ignored)
-                        + ": with a config file, all settings must be in that file");
+                        + ": with a config file, etcd's settings must be in that file");
     }
 
     /**

@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
+import org.snakeyaml.engine.v2.nodes.CollectionNode;
 import org.snakeyaml.engine.v2.nodes.MappingNode;
 import org.snakeyaml.engine.v2.nodes.Node;
 import org.snakeyaml.engine.v2.nodes.ScalarNode;
@@ -24,6 +25,11 @@ final class ConfigValues {
     static boolean isNull(Node value) {
         return value.getTag().equals(Tag.NULL)
                 || (value instanceof ScalarNode scalar && scalar.isPlain() && OTHER_NULLS.contains(scalar.getValue()));
+    }
+
+    static boolean isEmptyCollection(Node value) {
+        return value instanceof CollectionNode<?> collection
+                && collection.getValue().isEmpty();
     }
 
     /** Returns the value in command-line syntax, or an empty string if the flag keeps its default. */

@@ -25,7 +25,7 @@ public final class Environment {
 
     private Environment() {}
 
-    /** Returns the variables that set a flag. If there are two, the deprecated {@code ETCD_} one takes precedence. */
+    /** Returns the variables that set a flag. If there are two, the {@code ETCD_} one is deprecated. */
     public static List<String> variablesOf(Flag flag) {
         return ServerFlags.OWN.contains(flag.name())
                 ? List.of(flag.variable(ETCD_PREFIX), flag.environmentVariable())
@@ -33,8 +33,8 @@ public final class Environment {
     }
 
     /**
-     * Sets flags in {@code builder} from environment variables. Fails if one conflicts with the command line, except
-     * that the {@code GARBOARD_} variable of a flag in {@link ServerFlags#OWN} is ignored instead.
+     * Sets flags in {@code builder} from environment variables. Fails if one conflicts with the command line. The
+     * {@code GARBOARD_} variable of a flag in {@link ServerFlags#OWN} may repeat the flag's value.
      *
      * @return warnings about unrecognized, ignored and obsolete variables
      */
@@ -55,6 +55,32 @@ public final class Environment {
             }
         }
         return warnings;
+    }
+
+    /** Returns the variables that set one of Garboard's own flags. */
+    public static Map<String, String> own(Map<String, String> environment) {
+        Map<String, String> own = new HashMap<>(environment);
+        own.keySet()
+                .retainAll(ServerFlags.all().stream()
+                        .filter(Flag::isOwn)
+                        .flatMap(flag -> variablesOf(flag).stream())
+                        .toList());
+        return own;
+    }
+
+    /** Returns the unknown variables that misspell a flag's, in their name or their prefix, each with that flag. */
+    public static Map<String, Flag> nearMisses(Map<String, String> environment) {
+        Map<String, Flag> misses = new TreeMap<>();
+        for (String variable : environment.keySet()) {
+            int name = variable.indexOf('_') + 1;
+            String prefix = variable.substring(0, name).toUpperCase(Locale.ROOT);
+            if (prefix.equals(ETCD_PREFIX) || Suggestions.distance(prefix, OWN_PREFIX) <= 1) {
+                NearMisses.flag(variable.substring(name))
+                        .filter(flag -> !variablesOf(flag).contains(variable))
+                        .ifPresent(flag -> misses.put(variable, flag));
+            }
+        }
+        return misses;
     }
 
     private static void applyOne(
@@ -80,9 +106,14 @@ public final class Environment {
             if (!variable.startsWith(OWN_PREFIX) || !ServerFlags.OWN.contains(flag.name())) {
                 throw shadowed(variable);
             }
-            // Only warn: earlier releases accept this combination, so an upgrade must not fail on it.
-            warnings.add(variable + " is ignored, because --" + flag.name() + " or " + flag.variable(ETCD_PREFIX)
-                    + " is set");
+            FlagValues.Builder given = new FlagValues.Builder();
+            if (!value.isEmpty()) {
+                set(flag, variable, value, given);
+                if (!given.build().hasSameValue(flag.name(), builder.build())) {
+                    throw new FlagException(variable + " conflicts with --" + flag.name() + " or "
+                            + flag.variable(ETCD_PREFIX) + ", which has another value: remove one of them");
+                }
+            }
         } else if (!value.isEmpty()) {
             set(flag, variable, value, builder);
         }

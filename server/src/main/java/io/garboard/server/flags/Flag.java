@@ -125,8 +125,12 @@ public record Flag(
 
     /** Returns the flag's environment variable, prefixed ETCD_ for etcd's flags and GARBOARD_ for Garboard's own. */
     public String environmentVariable() {
-        boolean ours = section == Section.GARBOARD || section == Section.UPSTREAM || ServerFlags.OWN.contains(name);
-        return variable(ours ? "GARBOARD_" : "ETCD_");
+        return variable(isOwn() ? "GARBOARD_" : "ETCD_");
+    }
+
+    /** Returns whether etcd lacks this flag. */
+    public boolean isOwn() {
+        return section == Section.GARBOARD || section == Section.UPSTREAM || ServerFlags.OWN.contains(name);
     }
 
     String variable(String prefix) {

@@ -31,6 +31,27 @@ public final class FlagValues {
         return value(name).equals(ServerFlags.get(name).defaultValue());
     }
 
+    public boolean hasSameValue(String name, FlagValues other) {
+        return value(name).equals(other.value(name));
+    }
+
+    /** Returns a copy in which Garboard's own flags that are set in {@code other} have the values given there. */
+    public FlagValues withOwnOf(FlagValues other) {
+        Map<String, Object> merged = new HashMap<>(values);
+        other.values.forEach((name, value) -> {
+            // An empty value, as a template writes for an unset variable, must not undo a setting.
+            if (ServerFlags.get(name).isOwn() && !other.isEmpty(name)) {
+                merged.put(name, value);
+            }
+        });
+        return new FlagValues(merged);
+    }
+
+    /** Returns whether the flag is not set, or set to an empty text or list. */
+    public boolean isEmpty(String name) {
+        return !isExplicit(name) || value(name).equals("") || value(name).equals(List.of());
+    }
+
     public String string(String name) {
         return (String) value(name);
     }

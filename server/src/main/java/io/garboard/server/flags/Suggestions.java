@@ -19,7 +19,7 @@ public final class Suggestions {
     }
 
     /** Returns the edit distance. A swap of adjacent characters, the most common typo, counts as one edit. */
-    private static int distance(String left, String right) {
+    static int distance(String left, String right) {
         int[][] cost = new int[left.length() + 1][right.length() + 1];
         for (int i = 0; i <= left.length(); i++) {
             for (int j = 0; j <= right.length(); j++) {

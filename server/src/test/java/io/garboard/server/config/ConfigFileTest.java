@@ -33,7 +33,7 @@ class ConfigFileTest {
         assertThatThrownBy(() -> load("client-transport-security: {allowed-cn: ['']}"))
                 .hasMessageContaining("empty name");
         Path file = Files.writeString(directory.resolve("one.yml"), "ClientTLSInfo: {AllowedCN: 'ops, admin'}");
-        assertThat(ConfigFile.read(file, new ArrayList<>()).strings("client-cert-allowed-cn"))
+        assertThat(ConfigFile.readPart(file, new ArrayList<>()).strings("client-cert-allowed-cn"))
                 .containsExactly("ops, admin");
     }
 
@@ -50,7 +50,8 @@ class ConfigFileTest {
     void aKeyThatWasIgnoredDoesNotStartAnEmptyMember() throws Exception {
         Files.createDirectories(directory.resolve("default.garboard/member/storage"));
         for (String yaml : List.of("<<: {data-dir: merged}", "Data-Dir: other", "Name: other")) {
-            FlagValues flags = ConfigFile.read(Files.writeString(directory.resolve("c.yml"), yaml), new ArrayList<>());
+            FlagValues flags =
+                    ConfigFile.readPart(Files.writeString(directory.resolve("c.yml"), yaml), new ArrayList<>());
             assertThatThrownBy(() -> ConfigFile.refuseMovedData(new YamlDocument(yaml, "c.yml"), flags, directory))
                     .hasMessageContaining("default.garboard, which holds data");
         }
@@ -66,7 +67,7 @@ class ConfigFileTest {
         assertThatThrownBy(() -> ConfigLoader.defaultDataDir(directory, "n"))
                 .hasMessageContaining("n.etcd to use its data");
         String yaml = "Name: other";
-        FlagValues flags = ConfigFile.read(Files.writeString(directory.resolve("c.yml"), yaml), new ArrayList<>());
+        FlagValues flags = ConfigFile.readPart(Files.writeString(directory.resolve("c.yml"), yaml), new ArrayList<>());
         assertThatThrownBy(() -> ConfigFile.refuseMovedData(new YamlDocument(yaml, "c.yml"), flags, directory))
                 .hasMessageContaining("default.garboard, which holds data");
     }

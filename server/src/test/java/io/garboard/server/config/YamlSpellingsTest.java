@@ -72,7 +72,7 @@ class YamlSpellingsTest {
     }
 
     private void checkFlag(Flag flag, String template) throws Exception {
-        Reader reader = file -> value(ConfigFile.read(file, new ArrayList<>()), flag);
+        Reader reader = file -> value(ConfigFile.readPart(file, new ArrayList<>()), flag);
         List<Object> read =
                 switch (flag.type()) {
                     case BOOL -> List.of(same(reader, template, TRUE), same(reader, template, FALSE));

@@ -34,22 +34,22 @@ class EnvironmentTest {
     }
 
     @Test
-    void ourOwnFlagsTakeEitherPrefixAndTheReleasedOneWins() throws FlagException {
+    void ourOwnFlagsTakeEitherPrefixButOnlyOneValue() throws FlagException {
         assertThat(apply(
                         "GARBOARD_SELF_MANAGED",
                         "true",
                         "ETCD_RESTORE_ID",
                         "a",
                         "GARBOARD_RESTORE_ID",
-                        "b",
+                        "a",
                         "GARBOARD_RESTORE_TO_REVISION",
                         "020"))
-                .singleElement()
-                .asString()
-                .startsWith("GARBOARD_RESTORE_ID is ignored");
+                .isEmpty();
         assertThat(values.build().bool("self-managed")).isTrue();
         assertThat(values.build().string("restore-id")).isEqualTo("a");
         assertThat(values.build().number("restore-to-revision")).isEqualTo(20);
+        assertThatThrownBy(() -> apply("GARBOARD_RESTORE_ID", "b"))
+                .hasMessageStartingWith("GARBOARD_RESTORE_ID conflicts with --restore-id or ETCD_RESTORE_ID");
     }
 
     private static String sample(Flag.Type type) {
