@@ -11,6 +11,7 @@ data-dir: /var/lib/garboard
 #     key-file: /etc/garboard/server.key
 #     client-cert-auth: true
 #     trusted-ca-file: /etc/garboard/ca.crt
+# A cluster of several machines then needs peer-transport-security too: see systemd.md.
 listen-client-urls: http://127.0.0.1:2379
 advertise-client-urls: http://127.0.0.1:2379
 listen-peer-urls: http://127.0.0.1:2380

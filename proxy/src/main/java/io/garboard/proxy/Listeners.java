@@ -127,6 +127,7 @@ final class Listeners {
     }
 
     private void installHttp(ServerBuilder server) {
+        HealthOnlyUrls.of(config).guard(server);
         http.installAll(server, config.access());
         if (gateway != null) {
             gateway.install(server, config.access());

@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
  * @param httpUrls where HTTP is served separately from gRPC; usually empty
  * @param metricsUrls where only metrics and health are served; may be empty
  * @param consoleUrls where the web console is served; empty to disable it
- * @param consoleToken required of every console request; null for none
+ * @param consoleToken required of every console request; null where a client certificate is
+ * @param healthOnlyUrls the plain ones of {@code clientUrls} and {@code httpUrls} that serve only health and metrics
  * @param reusePort whether client listeners set SO_REUSEPORT
  * @param tls the settings of the listeners with a TLS scheme; null if TLS is not configured
  * @param jsonGateway whether the API is served in JSON, too (etcd's {@code --enable-grpc-gateway})
@@ -29,6 +30,7 @@ public record ProxyConfig(
         List<ListenUrl> metricsUrls,
         List<ListenUrl> consoleUrls,
         @Nullable ConsoleToken consoleToken,
+        List<ListenUrl> healthOnlyUrls,
         boolean reusePort,
         @Nullable TlsConfig tls,
         RequestLimits limits,
@@ -47,6 +49,7 @@ public record ProxyConfig(
         httpUrls = List.copyOf(httpUrls);
         metricsUrls = List.copyOf(metricsUrls);
         consoleUrls = List.copyOf(consoleUrls);
+        healthOnlyUrls = List.copyOf(healthOnlyUrls);
         arguments = List.copyOf(arguments);
         if (clientUrls.isEmpty()) {
             throw new IllegalArgumentException("listen-client-urls: at least one URL is needed");
@@ -69,6 +72,7 @@ public record ProxyConfig(
                 metricsUrls,
                 consoleUrls,
                 consoleToken,
+                healthOnlyUrls,
                 reusePort,
                 tls,
                 limits,
@@ -109,6 +113,7 @@ public record ProxyConfig(
         private List<ListenUrl> metricsUrls = List.of();
         private List<ListenUrl> consoleUrls = List.of();
         private @Nullable ConsoleToken consoleToken;
+        private List<ListenUrl> healthOnlyUrls = List.of();
         private boolean reusePort;
         private @Nullable TlsConfig tls;
         private RequestLimits limits = RequestLimits.DEFAULT;
@@ -142,6 +147,11 @@ public record ProxyConfig(
 
         public Builder consoleToken(@Nullable ConsoleToken token) {
             this.consoleToken = token;
+            return this;
+        }
+
+        public Builder healthOnlyUrls(List<ListenUrl> urls) {
+            this.healthOnlyUrls = urls;
             return this;
         }
 
@@ -212,6 +222,7 @@ public record ProxyConfig(
                     metricsUrls,
                     consoleUrls,
                     consoleToken,
+                    healthOnlyUrls,
                     reusePort,
                     tls,
                     limits,

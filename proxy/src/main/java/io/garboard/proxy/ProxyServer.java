@@ -110,7 +110,7 @@ public final class ProxyServer {
         }
         Callers callers = new Callers(keyring == null ? Set.of() : keyring.administrators());
         int maxMessageBytes = config.limits().maxMessageBytes();
-        GrpcService grpc = new GrpcService(methods, maxMessageBytes, callers);
+        GrpcService grpc = new GrpcService(methods, maxMessageBytes, callers, HealthOnlyUrls.of(config)::include);
         JsonGateway gateway = new JsonGateway(methods, maxMessageBytes, callers, member.auth()::takesCertificates);
         ConsolePages pages = new ConsolePages(gateway.forConsole()::respond, config);
         this.http = new HttpEndpoints(

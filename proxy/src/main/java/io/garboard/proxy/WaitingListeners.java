@@ -48,17 +48,18 @@ public final class WaitingListeners implements AutoCloseable {
         try {
             tls = config.tls() == null ? null : new ReloadingTls(config.tls());
             // With SO_REUSEPORT, skip the client URLs, so as not to take connections from a process that serves them.
-            listen(
-                    config.reusePort() ? List.of() : config.clientUrls(),
-                    server -> server.childChannelPipelineCustomizer(pipeline -> pipeline.addFirst(new SettingsGate()))
-                            .service(OVERVIEW, new AccessControl(this::serveCommandLine, config.access()))
-                            .withRoute(route -> route.pathPrefix("/v3/")
-                                    .pathPrefix("/v3beta/")
-                                    // Disable the length limit, or Armeria would respond to a large request with 413.
-                                    .maxRequestLength(0)
-                                    .build((ctx, request) -> disconnect(ctx)))
-                            .serviceUnder("/", (ctx, request) -> unavailable())
-                            .decorator(WaitingListeners::admit));
+            listen(config.reusePort() ? List.of() : config.clientUrls(), server -> {
+                HealthOnlyUrls.of(config).guard(server);
+                server.childChannelPipelineCustomizer(pipeline -> pipeline.addFirst(new SettingsGate()))
+                        .service(OVERVIEW, new AccessControl(this::serveCommandLine, config.access()))
+                        .withRoute(route -> route.pathPrefix("/v3/")
+                                .pathPrefix("/v3beta/")
+                                // Disable the length limit, or Armeria would respond to a large request with 413.
+                                .maxRequestLength(0)
+                                .build((ctx, request) -> disconnect(ctx)))
+                        .serviceUnder("/", (ctx, request) -> unavailable())
+                        .decorator(WaitingListeners::admit);
+            });
             listen(
                     config.consoleUrls(),
                     new ConsolePages((ctx, request, access) -> serveConsole(ctx, request), config)::install);

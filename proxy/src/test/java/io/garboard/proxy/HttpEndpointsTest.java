@@ -188,16 +188,17 @@ final class HttpEndpointsTest {
     }
 
     @Test
-    void everyOriginMayReadByDefault() {
-        assertThat(PROXY.get("/version").headers().get("access-control-allow-origin"))
-                .isEqualTo("*");
-        AggregatedHttpResponse preflight = WebClient.of("http://" + PROXY.address())
-                .options("/health")
-                .aggregate()
-                .join();
-        assertThat(preflight.status().code()).isEqualTo(200);
-        assertThat(preflight.headers().get("access-control-allow-methods"))
-                .isEqualTo("POST, GET, OPTIONS, PUT, DELETE");
+    void noOriginMayReadByDefault() {
+        for (String path : List.of("/version", "/metrics", "/debug/vars", "/health")) {
+            for (HttpMethod method : List.of(HttpMethod.GET, HttpMethod.OPTIONS)) {
+                AggregatedHttpResponse response = WebClient.of("http://" + PROXY.address())
+                        .execute(RequestHeaders.of(method, path, "origin", "https://page.example"))
+                        .aggregate()
+                        .join();
+                assertThat(response.status().code()).isEqualTo(200);
+                assertThat(response.headers().names()).noneMatch(name -> name.startsWith("access-control-"));
+            }
+        }
     }
 
     @Test

@@ -10,7 +10,12 @@ import com.linecorp.armeria.client.grpc.GrpcClients;
 import com.linecorp.armeria.common.TlsKeyPair;
 import io.garboard.config.ListenUrl;
 import io.garboard.etcd.rpc.KVGrpc.KVBlockingStub;
+import io.garboard.etcd.rpc.PutRequest;
 import io.garboard.etcd.rpc.RangeRequest;
+import io.garboard.etcd.rpc.WatchCreateRequest;
+import io.garboard.etcd.rpc.WatchGrpc.WatchStub;
+import io.garboard.etcd.rpc.WatchRequest;
+import io.garboard.etcd.rpc.WatchResponse;
 import io.garboard.proxy.tls.AllowedNames;
 import io.garboard.proxy.tls.SelfSigned;
 import io.garboard.proxy.tls.TestAuthority;
@@ -157,6 +162,70 @@ final class TlsTest {
             proxy.server.reloadTls();
             assertThat(call(proxy, OLD, good)).isPositive();
             assertRefused(proxy, OLD, bad);
+        }
+    }
+
+    private static Collected<WatchResponse> watch(RunningProxy proxy, ClientFactory factory) throws Exception {
+        Collected<WatchResponse> events = new Collected<>();
+        GrpcClients.builder("gproto+https://" + proxy.address())
+                .factory(factory)
+                .responseTimeoutMillis(0)
+                .build(WatchStub.class)
+                .watch(events)
+                .onNext(WatchRequest.newBuilder()
+                        .setCreateRequest(WatchCreateRequest.newBuilder().setKey(RANGE.getKey()))
+                        .build());
+        assertThat(events.take().getCreated()).isTrue();
+        return events;
+    }
+
+    @Test
+    void aNewCrlClosesTheConnectionsThatItRevokesAndNoOthers() throws Exception {
+        Path ca = dir.resolve("ca.pem");
+        Path crl = dir.resolve("crl.pem");
+        TlsKeyPair bad = OLD.issue("client");
+        OLD.writeRevocations(crl);
+        TlsConfig config = new TlsConfig(
+                tls.certFile(), tls.keyFile(), ca, true, crl, AllowedNames.ANY, List.of(), TlsVersion.TLS_1_2, null);
+        try (RunningProxy proxy = proxy(config);
+                ClientFactory revoked = factory(OLD, bad);
+                ClientFactory other = factory(OLD, OLD.issue("client"))) {
+            Collected<WatchResponse> ended = watch(proxy, revoked);
+            Collected<WatchResponse> kept = watch(proxy, other);
+
+            // The other client could not connect again.
+            NEW.writeCertificate(ca);
+            OLD.writeRevocations(crl, bad.certificateChain().get(0));
+            proxy.server.reloadTls();
+
+            assertThat(ended.end().isOk()).isFalse();
+            kv(proxy, other).put(PutRequest.newBuilder().setKey(RANGE.getKey()).build());
+            assertThat(kept.take().getEventsCount()).isOne();
+        }
+    }
+
+    @Test
+    void aHealthOnlyUrlServesNothingElseEvenOnThePortOfTls() {
+        ListenUrl plain = ListenUrl.parse("http://127.0.0.1:0");
+        try (RunningProxy proxy = new RunningProxy(builder -> builder.clientUrls(
+                        List.of(plain, ListenUrl.parse("https://127.0.0.1:0"), ListenUrl.parse("http://127.0.0.2:0")))
+                .healthOnlyUrls(List.of(plain))
+                .tls(tls))) {
+            for (String path : List.of("/health", "/metrics", "/livez", "/readyz?verbose", "/readyz/non_learner")) {
+                assertThat(proxy.get(path).status().code()).as(path).isEqualTo(200);
+            }
+            for (String path : List.of("/v3/kv/range", "/v3beta/watch", "/debug/vars", "/version")) {
+                assertThat(proxy.get(path).contentUtf8()).as(path).contains("only health and metrics");
+            }
+            assertThatThrownBy(() -> proxy.client(KVBlockingStub.class).range(RANGE))
+                    .hasMessageContainingAll("PERMISSION_DENIED", "--allow-open-ports");
+
+            assertThat(call(proxy, OLD, null)).isPositive();
+            assertThat(GrpcClients.newClient(
+                                    "gproto+" + proxy.server.clientUrls().get(2), KVBlockingStub.class)
+                            .range(RANGE)
+                            .hasHeader())
+                    .isTrue();
         }
     }
 

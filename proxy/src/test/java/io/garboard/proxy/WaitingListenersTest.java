@@ -24,14 +24,21 @@ final class WaitingListenersTest {
 
     @BeforeEach
     void listen() throws IOException {
-        for (int attempt = 1; listeners == null; attempt++) {
+        listen(false);
+    }
+
+    private void listen(boolean healthOnly) throws IOException {
+        for (int attempt = 1; ; attempt++) {
             port = freePort();
+            List<ListenUrl> urls = List.of(ListenUrl.parse("http://127.0.0.1:" + port));
             try {
                 listeners = new WaitingListeners(
                         ProxyConfig.builder(RunningProxy.VERSIONS)
-                                .clientUrls(List.of(ListenUrl.parse("http://127.0.0.1:" + port)))
+                                .clientUrls(urls)
+                                .healthOnlyUrls(healthOnly ? urls : List.of())
                                 .build(),
                         () -> CompletableFuture.completedFuture(Empty.getDefaultInstance()));
+                return;
             } catch (IOException e) {
                 // Another listener may take the port first.
                 if (attempt == START_ATTEMPTS) {
@@ -59,6 +66,16 @@ final class WaitingListenersTest {
                 client.send("GET " + path + " HTTP/1.1\r\nHost: localhost\r\n\r\n");
                 assertThat(client.readStatus()).as(path).isEqualTo("503");
             }
+        }
+    }
+
+    @Test
+    void aHealthOnlyUrlHasNoOverview() throws Exception {
+        listeners.close();
+        listen(true);
+        try (RawHttp1 client = new RawHttp1(port)) {
+            client.send("GET " + WaitingListeners.OVERVIEW + " HTTP/1.1\r\nHost: localhost\r\n\r\n");
+            assertThat(client.readStatus()).isEqualTo("403");
         }
     }
 

@@ -139,6 +139,19 @@ public record ListenUrl(Scheme scheme, String host, int port, String path) {
         return scheme.isUnix() || host.equals("localhost") || isIpLiteral(host);
     }
 
+    /** Whether only this machine reaches a listener on this URL: a unix socket, or a loopback address. */
+    public boolean isLocal() {
+        if (scheme.isUnix() || host.equals("localhost")) {
+            return true;
+        }
+        try {
+            // No name server is asked for a literal.
+            return isIpLiteral(host) && InetAddress.getByName(host).isLoopbackAddress();
+        } catch (UnknownHostException e) {
+            return false;
+        }
+    }
+
     private static boolean isIpLiteral(String host) {
         if (IPV4.matcher(host).matches()) {
             return Stream.of(host.split("\\.", -1)).allMatch(part -> Integer.parseInt(part) <= 255);

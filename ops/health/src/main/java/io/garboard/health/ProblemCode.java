@@ -169,17 +169,11 @@ public enum ProblemCode {
             "troubleshooting.md#members-differ",
             "Give all members the same setting, and restart them one at a time."),
     VERSIONS_DIFFER(Severity.WARNING, 1800, "troubleshooting.md#members-differ", "Finish the upgrade."),
-    CLIENT_PORT_OPEN(Severity.WARNING, 0, "tls-and-auth.md#open-ports", "Make that URL https://, or remove it."),
     PEER_PORT_OPEN(
             Severity.WARNING,
             0,
             "tls-and-auth.md#open-ports",
             "Use https:// peer URLs with --peer-client-cert-auth and --peer-trusted-ca-file. A single member can listen on loopback instead."),
-    PASSWORD_EMPTY(
-            Severity.WARNING,
-            0,
-            "tls-and-auth.md#users-and-roles",
-            "Set a password with etcdctl user passwd, or delete the user."),
     PEERS_TRUST_CLIENTS(
             Severity.WARNING,
             0,

@@ -7,11 +7,9 @@ import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServerBuilder;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import com.linecorp.armeria.server.file.FileService;
-import io.garboard.config.ListenUrl;
 import io.garboard.proxy.AccessRules;
 import io.garboard.proxy.ProxyConfig;
 import io.garboard.proxy.http.AccessControl;
-import io.garboard.proxy.tls.TlsConfig;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.regex.Pattern;
@@ -61,20 +59,6 @@ public final class ConsolePages {
         if (token != null) {
             server.decorator(token::guard);
         }
-        for (ListenUrl url : config.consoleUrls()) {
-            if (isOpen(url.scheme().isTls())) {
-                LOG.warn(
-                        "the console at {} requires no token or client certificate: unless etcd authentication is"
-                                + " enabled, anyone who can connect can read objects and run maintenance;"
-                                + " set --console-token-file",
-                        url);
-            }
-        }
-    }
-
-    private boolean isOpen(boolean overTls) {
-        TlsConfig tls = config.tls();
-        return config.consoleToken() == null && !(overTls && tls != null && tls.demandsClientCertificate());
     }
 
     private HttpResponse serveApi(ServiceRequestContext ctx, HttpRequest request) {
@@ -82,10 +66,6 @@ public final class ConsolePages {
         if (!own.headers().contains(HttpHeaderNames.ORIGIN)
                 && CHANGES.matcher(ctx.path()).matches()) {
             LOG.info("change requested in the console: path={} client={}", ctx.path(), ctx.remoteAddress());
-        }
-        if (isOpen(ctx.sessionProtocol().isTls())) {
-            // This header makes the page warn that the console is unprotected.
-            ctx.setAdditionalResponseHeader("garboard-console-open", "true");
         }
         return gateway.respond(ctx, own, access);
     }

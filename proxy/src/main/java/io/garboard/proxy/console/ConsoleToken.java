@@ -36,7 +36,7 @@ public final class ConsoleToken {
             request.abort();
             return HttpResponses.error(
                             HttpStatus.UNAUTHORIZED,
-                            "console token required: send the content of --console-token-file as password or bearer token")
+                            "console token required: send the content of --console-token-file, or of the file that the log names, as password or bearer token")
                     .mapHeaders(headers -> headers.toBuilder()
                             .add(HttpHeaderNames.WWW_AUTHENTICATE, "Basic realm=\"Garboard console\"")
                             .build());

@@ -24,6 +24,7 @@ import io.netty.util.AsciiString;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -59,6 +60,14 @@ public final class GrpcService implements FrameService {
     private static final Status WEB_PAGE = Status.PERMISSION_DENIED.withDescription(
             "gRPC is not served to web pages (expected: no Origin header; a proxy between the two has to remove it)");
 
+    /** Why a plain URL refuses a request. */
+    public static final String HEALTH_ONLY =
+            "clients need a certificate, so this URL without TLS serves only health and"
+                    + " metrics: use https://, or start the server with --allow-open-ports";
+
+    private static final String HEALTH_SERVICE = "/grpc.health.v1.Health/";
+
+    private final Predicate<Channel> healthOnly;
     private final Methods methods;
     private final Map<String, Method<?, ?>> byPath = new HashMap<>();
     private final int maxMessageBytes;
@@ -66,6 +75,12 @@ public final class GrpcService implements FrameService {
     private final DirectBufferPool bufferPool = new DirectBufferPool();
 
     public GrpcService(Methods methods, int maxMessageBytes, Callers callers) {
+        this(methods, maxMessageBytes, callers, channel -> false);
+    }
+
+    /** @param healthOnly whether a connection may call only the health service */
+    public GrpcService(Methods methods, int maxMessageBytes, Callers callers, Predicate<Channel> healthOnly) {
+        this.healthOnly = healthOnly;
         this.methods = methods;
         this.maxMessageBytes = maxMessageBytes;
         this.callers = callers;
@@ -75,12 +90,16 @@ public final class GrpcService implements FrameService {
     @Override
     public Http2FrameListener serve(Http2ConnectionHandler http2, Channel channel, Http2FrameListener rest) {
         ClientConnection connection = callers.connection(channel);
+        boolean isHealthOnly = healthOnly.test(channel);
         return new GrpcStreams(
-                http2, rest, (streams, ctx, stream, request) -> open(connection, streams, ctx, stream, request));
+                http2,
+                rest,
+                (streams, ctx, stream, request) -> open(connection, isHealthOnly, streams, ctx, stream, request));
     }
 
     private void open(
             ClientConnection connection,
+            boolean isHealthOnly,
             GrpcStreams streams,
             ChannelHandlerContext ctx,
             Http2Stream stream,
@@ -99,6 +118,8 @@ public final class GrpcService implements FrameService {
         GrpcStream opened = streams.add(ctx, stream, request, method == null || method.isUnary());
         if (method == null) {
             opened.refuse(GrpcResponse.OK, methods.unimplemented(path.substring(1)));
+        } else if (isHealthOnly && !path.startsWith(HEALTH_SERVICE)) {
+            opened.refuse(GrpcResponse.OK, Status.PERMISSION_DENIED.withDescription(HEALTH_ONLY));
         } else {
             begin(method, connection, ctx, opened, request);
         }

@@ -123,7 +123,7 @@ public final class JsonGateway {
 
     private static @Nullable Status refusal(RequestHeaders headers, boolean pathIsKnown, AccessRules access) {
         String origin = headers.get(HttpHeaderNames.ORIGIN);
-        if (origin != null && !access.allowsApiOrigin(origin)) {
+        if (origin != null && !access.allowsOrigin(origin)) {
             return WEB_PAGE;
         }
         if (!pathIsKnown) {

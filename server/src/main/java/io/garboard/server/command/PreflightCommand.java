@@ -16,12 +16,16 @@ import io.garboard.etcd.rpc.RangeRequest;
 import io.garboard.etcd.rpc.RangeResponse;
 import io.garboard.etcd.rpc.StatusResponse;
 import io.garboard.health.Problem;
+import io.garboard.proxy.ProxyConfig;
 import io.garboard.server.config.ConfigException;
+import io.garboard.server.config.ConfigLoader;
 import io.garboard.server.config.EnvironmentFile;
+import io.garboard.server.config.GeneratedConsoleToken;
 import io.garboard.server.config.PodManifest;
+import io.garboard.server.config.ProxyFlags;
 import io.garboard.server.config.ServerConfig;
+import io.garboard.server.config.UpstreamProxyConfig;
 import io.garboard.server.flags.FlagException;
-import io.garboard.server.wiring.EmptyPasswordCheck;
 import io.garboard.server.wiring.ImportChecks;
 import io.garboard.server.wiring.OpenPorts;
 import io.garboard.server.wiring.Preflight;
@@ -49,7 +53,7 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "preflight",
         description = {
-            "Check beside a running etcd whether Garboard can import it on this node. Changes nothing.",
+            "Check beside a running etcd whether Garboard can import it on this node, or beside a running Garboard member or proxy whether this version can take its place. Changes nothing.",
             "The exit code is 0 if all checks pass, and 4 if one fails."
         })
 final class PreflightCommand implements Callable<Integer> {
@@ -65,20 +69,20 @@ final class PreflightCommand implements Callable<Integer> {
     @Mixin
     private final Output output = new Output();
 
-    @Option(names = "--manifest", paramLabel = "FILE", description = "The manifest of etcd's static Pod.")
+    @Option(names = "--manifest", paramLabel = "FILE", description = "The manifest of the server's Pod.")
     private @Nullable Path manifest;
 
-    @Option(names = "--config-file", paramLabel = "FILE", description = "etcd's config file.")
+    @Option(names = "--config-file", paramLabel = "FILE", description = "The server's config file.")
     private @Nullable Path configFile;
 
     @Option(
             names = "--env-file",
             paramLabel = "FILE",
             description =
-                    "A file with etcd's variables, as for systemd's EnvironmentFile. They override the ETCD_* variables of this command.")
+                    "A file with the server's variables, as for systemd's EnvironmentFile. They override the ETCD_* and GARBOARD_* variables of this command.")
     private List<Path> envFiles = new ArrayList<>();
 
-    @Parameters(paramLabel = "ETCD-FLAG", description = "etcd's flags, after --.")
+    @Parameters(paramLabel = "FLAG", description = "The server's flags, after --.")
     private List<String> etcdFlags = new ArrayList<>();
 
     @Spec
@@ -89,6 +93,7 @@ final class PreflightCommand implements Callable<Integer> {
     private final ArrayNode checks = json.putArray("checks");
     private boolean hasFailed;
     private @Nullable ServerConfig config;
+    private @Nullable UpstreamProxyConfig proxy;
     private List<Member> members = List.of();
 
     /** The largest {@code dbSizeInUse} that a member has reported, since any voter's data may be the one imported. */
@@ -102,42 +107,75 @@ final class PreflightCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         PodManifest pod = settings();
         check("flags", () -> flags(pod));
-        check("members", this::members);
-        if (config != null) {
+        boolean upgrades = proxy != null || (config != null && new ImportChecks(config).isImported());
+        if (!upgrades) {
+            check("members", this::members);
+        }
+        if (proxy != null) {
+            ProxyConfig api = proxy.api();
+            GeneratedConsoleToken token = proxy.generatedConsoleToken();
+            check("ports", () -> clientPorts(api, token));
+        } else if (config != null) {
+            ProxyFlags flags = config.proxy();
             ImportChecks local = new ImportChecks(config);
+            check("ports", () -> clientPorts(flags.api(), flags.generatedConsoleToken()));
+            check("peer port", () -> peerPort(flags));
             check("certificates", () -> local.certificates(Instant.now()));
-            check("data directory", local::dataDirectory);
-            warnOfOpenDoors(config);
-            Preflight.volumeWarning(config).ifPresent(output::warn);
-            // The data size is unknown if the "members" check could not get etcd's status.
-            if (dataBytes > 0) {
-                check("disk space", () -> local.diskSpace(dataBytes, members.size()));
-                check("quota", () -> local.quota(dataBytes));
-                check("memory", () -> local.memory(keys(), memoryBytes(pod)));
+            if (!upgrades) {
+                checkImport(local, pod);
             }
         }
         output.result(
-                hasFailed ? "Not ready: correct what has failed, and run this again" : "Ready for the import",
+                hasFailed
+                        ? "Not ready: correct what has failed, and run this again"
+                        : "Ready for the " + (upgrades ? "upgrade" : "import"),
                 json.put("ready", !hasFailed));
         return hasFailed ? FAILED : 0;
     }
 
-    /** Only warns, since the import makes none of these worse. */
-    private void warnOfOpenDoors(ServerConfig server) {
-        boolean hasUsers = false;
-        if (!members.isEmpty()) {
-            try (MemberClient client = open(connection.endpoints())) {
-                EtcdUsers users = new EtcdUsers(client);
-                hasUsers = users.areEnabled();
-                List<String> unprotected = hasUsers ? users.withEmptyPassword() : List.of();
-                if (!unprotected.isEmpty()) {
-                    warn(EmptyPasswordCheck.problem(unprotected));
-                }
-            } catch (IOException e) {
-                output.warn("the users are not checked for empty passwords: " + ErrorText.of(e));
-            }
+    private void checkImport(ImportChecks local, PodManifest pod) {
+        check("data directory", local::dataDirectory);
+        Preflight.volumeWarning(local.config()).ifPresent(output::warn);
+        // The data size is unknown if the "members" check could not get etcd's status.
+        if (dataBytes > 0) {
+            check("disk space", () -> local.diskSpace(dataBytes, members.size()));
+            check("quota", () -> local.quota(dataBytes));
+            check("memory", () -> local.memory(keys(), memoryBytes(pod)));
         }
-        OpenPorts.of(server.proxy(), hasUsers).forEach(this::warn);
+    }
+
+    /** Fails where the server would start, but turn away clients that are served today. */
+    private String clientPorts(ProxyConfig api, @Nullable GeneratedConsoleToken consoleToken) throws IOException {
+        if (consoleToken != null) {
+            output.warn("the console will ask for a generated token: give its scripts the file that the log names,"
+                    + " or set --console-token-file");
+        }
+        if (!api.healthOnlyUrls().isEmpty()) {
+            throw new IOException("clients need a certificate, so " + api.healthOnlyUrls()
+                    + " would serve only health and metrics: move clients to https:// and probes to"
+                    + " --listen-metrics-urls, and remove the URL, or give --allow-open-ports");
+        }
+        return "every client URL serves the API";
+    }
+
+    private String peerPort(ProxyFlags flags) throws IOException {
+        OpenPorts.refuse(flags);
+        // Members that ask only for passwords bootstrap too, so that is a warning.
+        List<Problem> open = OpenPorts.of(flags, hasUsers());
+        open.forEach(this::warn);
+        return open.isEmpty() ? "it asks for no less than the client port" : "it is open";
+    }
+
+    private boolean hasUsers() {
+        if (members.isEmpty()) {
+            return false;
+        }
+        try (MemberClient client = open(connection.endpoints())) {
+            return new EtcdUsers(client).areEnabled();
+        } catch (IOException e) {
+            output.warn("it is unknown whether authentication is enabled: " + ErrorText.of(e));
+            return false;
+        }
     }
 
     private void warn(Problem problem) {
@@ -145,23 +183,26 @@ final class PreflightCommand implements Callable<Integer> {
     }
 
     private PodManifest settings() throws IOException {
-        boolean ofProcess = !envFiles.isEmpty() || !etcdFlags.isEmpty();
-        if ((manifest != null ? 1 : 0) + (configFile != null ? 1 : 0) + (ofProcess ? 1 : 0) > 1) {
-            throw output.misuse("give either --manifest, or --config-file, or --env-file and etcd's flags");
-        } else if (manifest != null) {
+        boolean ofProcess = configFile != null || !envFiles.isEmpty() || !etcdFlags.isEmpty();
+        if (manifest != null) {
+            if (ofProcess) {
+                throw output.misuse("give either --manifest, or --config-file, --env-file and the server's flags");
+            }
             return PodManifest.read(manifest);
-        } else if (configFile != null) {
-            return PodManifest.ofProcess(List.of("--config-file=" + configFile), Map.of());
         }
         Map<String, String> variables = new HashMap<>(((Commands) spec.root().userObject()).environment);
         if (!ofProcess && variables.keySet().stream().noneMatch(name -> name.startsWith("ETCD_"))) {
             throw output.misuse(
-                    "give etcd's settings: --manifest, --config-file, --env-file, ETCD_* variables, or its flags after --");
+                    "give the server's settings: --manifest, --config-file, --env-file, ETCD_* variables, or its flags after --");
         }
         for (Path file : envFiles) {
             variables.putAll(EnvironmentFile.read(file));
         }
-        return PodManifest.ofProcess(etcdFlags, variables);
+        List<String> flags = new ArrayList<>(etcdFlags);
+        if (configFile != null) {
+            flags.add("--config-file=" + configFile);
+        }
+        return PodManifest.ofProcess(flags, variables);
     }
 
     private void check(String name, Check check) {
@@ -180,10 +221,15 @@ final class PreflightCommand implements Callable<Integer> {
 
     private String flags(PodManifest pod) throws IOException {
         try {
-            ServerConfig parsed = pod.config();
-            config = parsed;
-            parsed.warnings().forEach(output::warn);
-            return new ImportChecks(parsed).flags();
+            ConfigLoader.Parsed parsed = pod.parse();
+            if (!parsed.values().isEmpty("upstream")) {
+                proxy = ConfigLoader.validateProxy(parsed);
+                proxy.warnings().forEach(output::warn);
+                return ImportChecks.flags(proxy);
+            }
+            config = ConfigLoader.validate(parsed);
+            config.warnings().forEach(output::warn);
+            return new ImportChecks(config).flags();
         } catch (ConfigException | FlagException e) {
             throw new IOException(e.getMessage(), e);
         }

@@ -18,7 +18,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * The settings of the etcd container in a static Pod's manifest, with paths translated for a process on the node.
+ * The settings of the etcd or Garboard container in a static Pod's manifest, with paths translated for a process on the node.
  *
  * @param arguments etcd's arguments, with each path in a hostPath volume replaced by the path on the node
  * @param memoryLimitBytes 0 for no limit
@@ -37,13 +37,15 @@ public record PodManifest(
     public static PodManifest read(Path file) throws IOException {
         YamlSection spec =
                 YamlSection.read(TextFiles.read(file), file.toString()).section("spec");
-        List<YamlSection> containers = spec.sections("containers");
+        List<YamlSection> containers = new ArrayList<>(spec.sections("containers"));
         YamlSection container = containers.size() == 1 ? containers.get(0) : null;
+        containers.addAll(spec.sections("initContainers"));
         for (YamlSection each : containers) {
-            container = each.text("name").equals("etcd") ? each : container;
+            container = each.text("name").matches("etcd|garboard") ? each : container;
         }
         if (container == null) {
-            throw new IOException(file + " has no container named etcd: give the manifest of etcd's Pod");
+            throw new IOException(
+                    file + " has no container named etcd or garboard: give the manifest of the store's Pod");
         }
         NavigableMap<String, String> mounts = mounts(spec, container);
         Map<String, String> environment = new HashMap<>();
@@ -53,10 +55,10 @@ public record PodManifest(
             }
         }
         List<String> command = container.texts("command", List.of("etcd"));
-        if (command.isEmpty() || !command.get(0).matches("(.*/)?etcd")) {
+        if (command.isEmpty() || !command.get(0).matches("(.*/)?(etcd|garboard)")) {
             throw new IOException(
                     file
-                            + " does not start etcd directly, so its flags are unknown: write them into a file for --config-file");
+                            + " does not start etcd or garboard directly, so its flags are unknown: write them into a file for --config-file");
         }
         List<String> arguments = new ArrayList<>();
         for (String argument : Stream.concat(command.stream().skip(1), container.texts("args", List.of()).stream())
@@ -68,19 +70,24 @@ public record PodManifest(
             arguments.add(expanded.substring(0, value) + onNode(expanded.substring(value), mounts));
         }
         environment.replaceAll((name, value) -> onNode(value, mounts));
-        return new PodManifest(arguments, environment, memoryLimitBytes(container), mounts);
+        return new PodManifest(withoutCommand(arguments), environment, memoryLimitBytes(container), mounts);
     }
 
-    /** The settings of an etcd that runs directly on the node. */
+    /** The settings of a server that runs directly on the node. */
     public static PodManifest ofProcess(List<String> arguments, Map<String, String> environment) {
-        return new PodManifest(arguments, environment, 0, new TreeMap<>());
+        return new PodManifest(withoutCommand(arguments), environment, 0, new TreeMap<>());
     }
 
-    /** Parses and validates the settings. Paths inside a config file are also translated to the node's paths. */
-    public ServerConfig config() throws ConfigException, FlagException {
-        ConfigLoader.Parsed parsed = ConfigLoader.parse(arguments, environment);
-        FlagValues values =
-                parsed.fromFile() ? parsed.values().mapTexts(text -> onNode(text, mounts)) : parsed.values();
+    private static List<String> withoutCommand(List<String> arguments) {
+        return !arguments.isEmpty() && arguments.get(0).matches("server|proxy|etcd")
+                ? arguments.subList(1, arguments.size())
+                : arguments;
+    }
+
+    /** Parses the settings. Paths inside a config file are also translated to the node's paths. */
+    public ConfigLoader.Parsed parse() throws ConfigException, FlagException {
+        ConfigLoader.Parsed parsed = ConfigLoader.parse(arguments, environment, text -> onNode(text, mounts));
+        FlagValues values = parsed.values();
         List<String> warnings = new ArrayList<>(parsed.warnings());
         for (String flag : List.of("encryption-config", "backup-config", "cluster-file", "plugin-dir")) {
             Path file = values.path(flag);
@@ -89,8 +96,16 @@ public record PodManifest(
                         + " is checked, which the Pod does not see");
             }
         }
-        return ConfigLoader.validate(new ConfigLoader.Parsed(
-                parsed.request(), values, parsed.fromFile(), warnings, parsed.shownArguments()));
+        for (String flag : ConfigLoader.ownBesideFile(arguments, environment)) {
+            if (flag.equals("--restore-id") || flag.equals("--continue-from-id")) {
+                throw new ConfigException(
+                        flag
+                                + " can discard writes, and takes effect beside the config file. 0.5.0 ignores it there: remove it before the upgrade");
+            }
+            warnings.add(flag
+                    + " takes effect beside the config file. 0.5.0 ignores it there: remove it unless you want it");
+        }
+        return new ConfigLoader.Parsed(parsed.request(), values, parsed.fromFile(), warnings, parsed.shownArguments());
     }
 
     private static NavigableMap<String, String> mounts(YamlSection spec, YamlSection container) throws IOException {

@@ -33,19 +33,23 @@ public final class ProxyFlags {
     private final List<ListenUrl> peerUrls;
     private final @Nullable PeerTlsConfig peerTls;
     private final PeerConfig.Timing peerTiming;
-    private final boolean demandsClientCertificates;
+    private final boolean demandsCertificates;
+    private final boolean allowsOpenPorts;
+    private final @Nullable GeneratedConsoleToken consoleToken;
 
     ProxyFlags(FlagValues flags, List<String> shownArguments, Path dataDir, List<String> warnings)
             throws ConfigException {
         this.tls = new TlsFlags(flags, dataDir, warnings);
-        this.api = api(flags, shownArguments, tls.clients(), warnings).build();
+        TlsConfig clients = tls.clients();
+        this.consoleToken = GeneratedConsoleToken.of(flags, clients, dataDir);
+        this.api = api(flags, shownArguments, clients, consoleToken, warnings);
         this.peerUrls = BoundedFlags.listeners(flags, "listen-peer-urls");
         if (peerUrls.isEmpty()) {
             throw new ConfigException("--listen-peer-urls must name at least one address");
         }
         this.peerTls = tls.peers();
-        this.demandsClientCertificates = flags.bool("client-cert-auth")
-                || (api.tls() != null && api.tls().demandsClientCertificate());
+        this.demandsCertificates = TlsFlags.demandsClientCertificates(flags) || TlsFlags.demandsPeerCertificates(flags);
+        this.allowsOpenPorts = flags.bool("allow-open-ports");
         this.peerTiming =
                 PeerConfig.Timing.DEFAULT.withProbes(PeerConfig.Timing.DEFAULT.probeMillis(), readTimeoutMillis(flags));
     }
@@ -55,9 +59,18 @@ public final class ProxyFlags {
         tls.generateCertificates();
     }
 
-    /** Whether the flags ask for client certificates, which only the TLS listeners can check. */
-    public boolean demandsClientCertificates() {
-        return demandsClientCertificates;
+    /** Whether the flags ask for the certificates of clients or of peers, which only the TLS listeners can check. */
+    public boolean demandsCertificates() {
+        return demandsCertificates;
+    }
+
+    public boolean allowsOpenPorts() {
+        return allowsOpenPorts;
+    }
+
+    /** Returns null if the console needs none. */
+    public @Nullable GeneratedConsoleToken generatedConsoleToken() {
+        return consoleToken;
     }
 
     public List<ListenUrl> peerUrls() {
@@ -85,8 +98,12 @@ public final class ProxyFlags {
     }
 
     /** @param tls the TLS configuration of the client listeners, or null for none */
-    static ProxyConfig.Builder api(
-            FlagValues flags, List<String> shownArguments, @Nullable TlsConfig tls, List<String> warnings)
+    static ProxyConfig api(
+            FlagValues flags,
+            List<String> shownArguments,
+            @Nullable TlsConfig tls,
+            @Nullable GeneratedConsoleToken generated,
+            List<String> warnings)
             throws ConfigException {
         List<ListenUrl> clientUrls = BoundedFlags.listeners(flags, "listen-client-urls");
         if (clientUrls.isEmpty()) {
@@ -96,12 +113,13 @@ public final class ProxyFlags {
         if (!metrics.equals("basic") && !metrics.equals("extensive")) {
             throw new ConfigException("unknown --metrics \"" + metrics + "\" (expected: basic or extensive)");
         }
-        return ProxyConfig.builder(VERSIONS)
+        ProxyConfig api = ProxyConfig.builder(VERSIONS)
                 .clientUrls(clientUrls)
                 .httpUrls(BoundedFlags.listeners(flags, "listen-client-http-urls"))
                 .metricsUrls(BoundedFlags.listeners(flags, "listen-metrics-urls"))
                 .consoleUrls(BoundedFlags.listeners(flags, "console-listen-url"))
-                .consoleToken(consoleToken(flags.path("console-token-file")))
+                .consoleToken(generated != null ? generated.token() : consoleToken(flags.path("console-token-file")))
+                .healthOnlyUrls(TlsFlags.healthOnlyUrls(flags))
                 .reusePort(flags.bool("socket-reuse-port"))
                 .tls(tls)
                 .limits(new RequestLimits(
@@ -113,15 +131,21 @@ public final class ProxyFlags {
                         flags.duration("grpc-keepalive-min-time").toMillis(),
                         flags.duration("grpc-keepalive-interval").toMillis(),
                         flags.duration("grpc-keepalive-timeout").toMillis()))
-                .access(new AccessRules(
-                        flags.isExplicit("cors") ? Set.copyOf(flags.strings("cors")) : Set.of(),
-                        Set.copyOf(flags.strings("host-whitelist"))))
+                .access(new AccessRules(Set.copyOf(flags.strings("cors")), Set.copyOf(flags.strings("host-whitelist"))))
                 .jsonGateway(flags.bool("enable-grpc-gateway"))
                 .extensiveMetrics(metrics.equals("extensive"))
                 .warnUnaryMillis(
                         flags.duration("warning-unary-request-duration").toMillis())
                 .electionTimeoutMillis(flags.number("election-timeout"))
-                .arguments(shownArguments);
+                .arguments(shownArguments)
+                .build();
+        // Such a member would be ready, and a rolling upgrade would go on to the next.
+        if (api.healthOnlyUrls().containsAll(clientUrls) && api.healthOnlyUrls().containsAll(api.httpUrls())) {
+            throw new ConfigException(
+                    "clients need a certificate, which " + clientUrls
+                            + " cannot check, so no URL would serve them: use https:// with --cert-file and --key-file, or give --allow-open-ports");
+        }
+        return api;
     }
 
     private static @Nullable ConsoleToken consoleToken(@Nullable Path file) throws ConfigException {

@@ -20,6 +20,9 @@ final class TlsFlags {
 
     private static final Set<String> WILDCARDS = Set.of("", "0.0.0.0", "::");
 
+    /** The flags that say which certificates are admitted, without their side. */
+    private static final List<String> RULES = List.of("-cert-allowed-cn", "-cert-allowed-hostname", "-crl-file");
+
     private final FlagValues flags;
     private final Path dataDir;
     private final List<String> warnings;
@@ -73,6 +76,7 @@ final class TlsFlags {
                 "listen-client-http-urls",
                 "listen-metrics-urls",
                 "console-listen-url");
+        requireAuthorityForRules(Side.CLIENT, tls);
         warnOfPlainListeners(Side.CLIENT, tls, "listen-client-urls", "listen-client-http-urls");
         return tls.hasCertificate() ? tls : null;
     }
@@ -93,6 +97,7 @@ final class TlsFlags {
             }
         }
         refusePublicAuthorities(Side.PEER, own, "listen-peer-urls");
+        requireAuthorityForRules(Side.PEER, own);
         warnOfPlainListeners(Side.PEER, own, "listen-peer-urls");
         // A member cannot verify another member's self-signed certificate.
         boolean isGenerated =
@@ -106,6 +111,34 @@ final class TlsFlags {
                 !isGenerated,
                 !flags.bool("peer-skip-client-san-verification"));
         return isAnythingGiven(tls) ? tls : null;
+    }
+
+    /** Whether the flags ask for client certificates, which only the TLS listeners can check. */
+    static boolean demandsClientCertificates(FlagValues flags) {
+        return demandsCertificates(Side.CLIENT, flags);
+    }
+
+    /** Whether the flags ask for the certificates of the peers that connect. */
+    static boolean demandsPeerCertificates(FlagValues flags) {
+        return demandsCertificates(Side.PEER, flags);
+    }
+
+    private static boolean demandsCertificates(Side side, FlagValues flags) {
+        boolean hasCertificate = !flags.isEmpty(side.flag("cert-file")) || flags.bool(side.flag("auto-tls"));
+        return flags.bool(side.flag("client-cert-auth"))
+                || RULES.stream().anyMatch(rule -> !flags.isEmpty(side.label + rule))
+                || (hasCertificate && !flags.isEmpty(side.flag("trusted-ca-file")));
+    }
+
+    /** Returns the client URLs that would let the network bypass client certificates, and so do not serve the API. */
+    static List<ListenUrl> healthOnlyUrls(FlagValues flags) {
+        if (!demandsClientCertificates(flags) || flags.bool("allow-open-ports")) {
+            return List.of();
+        }
+        return Stream.of("listen-client-urls", "listen-client-http-urls")
+                .flatMap(flag -> flags.urls(flag).stream())
+                .filter(url -> !url.scheme().isTls() && !url.isLocal())
+                .toList();
     }
 
     /** Returns whether a certificate to present to peers, or any setting to verify them, is configured. */
@@ -175,16 +208,24 @@ final class TlsFlags {
         }
     }
 
-    private void warnOfPlainListeners(Side side, TlsConfig tls, String... urlFlags) {
-        for (String rule : List.of("-cert-allowed-cn", "-cert-allowed-hostname")) {
-            if (!flags.strings(side.label + rule).isEmpty() && !tls.demandsClientCertificate()) {
-                warnings.add("--" + side.label + rule + " does not restrict access without --"
-                        + side.flag("trusted-ca-file"));
+    /** Without a CA no certificate is asked for, so a rule about certificates would admit anyone. */
+    private void requireAuthorityForRules(Side side, TlsConfig tls) throws ConfigException {
+        for (String rule : RULES) {
+            if (!flags.isEmpty(side.label + rule) && tls.trustedCaFile() == null) {
+                throw new ConfigException("--" + side.label + rule + " needs --" + side.flag("trusted-ca-file")
+                        + ": without it, no certificate is asked for, and anyone would be admitted");
             }
         }
+    }
+
+    private void warnOfPlainListeners(Side side, TlsConfig tls, String... urlFlags) {
         String files = side == Side.CLIENT ? "key and cert files" : "peer key and cert files";
         for (ListenUrl url :
                 Stream.of(urlFlags).flatMap(flag -> flags.urls(flag).stream()).toList()) {
+            if (side == Side.CLIENT && healthOnlyUrls(flags).contains(url)) {
+                warnings.add(url + " serves only health and metrics, because clients need a certificate");
+                continue;
+            }
             if (!url.scheme().isTls() && tls.hasCertificate()) {
                 warnings.add("scheme is " + url.scheme() + " while " + files + " are present; ignoring " + files
                         + " for " + url);

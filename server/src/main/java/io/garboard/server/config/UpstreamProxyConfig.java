@@ -1,6 +1,7 @@
 package io.garboard.server.config;
 
 import io.garboard.client.UpstreamConfig;
+import io.garboard.config.ListenUrl;
 import io.garboard.config.TextFiles;
 import io.garboard.core.service.KubernetesPrefixes;
 import io.garboard.proxy.ProxyConfig;
@@ -10,6 +11,7 @@ import io.garboard.server.flags.FlagValues;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param name the proxy's display name, which should be unique among the proxies of one upstream
  * @param api the listeners' configuration; the versions in it are replaced by the upstream's
+ * @param generatedConsoleToken null if the console needs none
  * @param successor the migration target, which will replace or has replaced the upstream; null for none
  * @param pluginDir the directory that is searched for plug-ins
  * @param encryptionConfig the file that says what is encrypted and how; null for none
@@ -25,6 +28,7 @@ import org.jspecify.annotations.Nullable;
 public record UpstreamProxyConfig(
         String name,
         ProxyConfig api,
+        @Nullable GeneratedConsoleToken generatedConsoleToken,
         UpstreamConfig upstream,
         @Nullable UpstreamConfig successor,
         @Nullable Path pluginDir,
@@ -44,9 +48,13 @@ public record UpstreamProxyConfig(
         }
         // The proxy has no data directory, so it generates no self-signed certificate.
         TlsConfig tls = new TlsFlags(flags, Path.of(""), warnings).clients();
+        GeneratedConsoleToken consoleToken = GeneratedConsoleToken.of(flags, tls, null);
+        ProxyConfig api = ProxyFlags.api(flags, shownArguments, tls, consoleToken, warnings);
+        refuseToLendCertificate(flags, api);
         return new UpstreamProxyConfig(
                 flags.string("name"),
-                ProxyFlags.api(flags, shownArguments, tls, warnings).build(),
+                api,
+                consoleToken,
                 cluster(flags, "upstream", "upstream"),
                 flags.urls("successor").isEmpty()
                         ? null
@@ -56,6 +64,25 @@ public record UpstreamProxyConfig(
                 SpaceFlags.kubernetes(flags),
                 LoggingConfig.of(flags),
                 warnings);
+    }
+
+    /** Loopback is no exception here: etcd refuses its own machine's processes too. File permissions guard a socket. */
+    private static void refuseToLendCertificate(FlagValues flags, ProxyConfig api) throws ConfigException {
+        String certificate = flags.isEmpty("upstream-cert") ? "successor-cert" : "upstream-cert";
+        if (flags.isEmpty(certificate) || flags.bool("allow-open-ports")) {
+            return;
+        }
+        boolean demandsCertificate = api.tls() != null && api.tls().demandsClientCertificate();
+        List<ListenUrl> open = Stream.concat(api.clientUrls().stream(), api.httpUrls().stream())
+                .filter(url -> !url.scheme().isUnix()
+                        && !(url.scheme().isTls() && demandsCertificate)
+                        && !api.healthOnlyUrls().contains(url))
+                .toList();
+        if (!open.isEmpty()) {
+            throw new ConfigException(
+                    "anyone who reaches " + open + " would act with --" + certificate
+                            + ": use https:// with --client-cert-auth and --trusted-ca-file, or a Unix socket, or give --allow-open-ports");
+        }
     }
 
     /** @param certFlagPrefix the prefix of the flags that name the client certificate and key for this cluster */

@@ -190,6 +190,11 @@ public final class ServerFlags {
                 "YAML file that enables encryption at rest: key prefixes and key service (KMS).");
         flag("backup-config", STRING, "", "YAML file that enables automatic backups: store, schedule and retention.");
         flag(
+                "allow-open-ports",
+                BOOL,
+                "false",
+                "LETS ANYONE IN: although clients need a certificate, serve the API on plain URLs beyond loopback, and bootstrap with an open peer port. A proxy lends --upstream-cert to clients without one.");
+        flag(
                 "max-connections",
                 UINT,
                 "0",
@@ -252,7 +257,7 @@ public final class ServerFlags {
                 "config-file",
                 STRING,
                 "",
-                "YAML file with the whole configuration; every other flag and variable is then ignored.");
+                "YAML file with the configuration. etcd's other flags and variables are then ignored; Garboard's own still apply.");
         flag("version", BOOL, "false", "Print the version and exit.");
         flag("name", STRING, "default", "Member name.");
         flag("data-dir", STRING, "", "Data directory; empty means NAME.garboard in the working directory.");
@@ -477,8 +482,8 @@ public final class ServerFlags {
         flag(
                 "cors",
                 STRINGS,
-                "*",
-                "Allowed CORS origins; empty or * for any. The JSON gateway allows none unless this is set.");
+                "",
+                "Origins whose web pages may use the JSON gateway, health and metrics (CORS); * for any.");
         flag("host-whitelist", STRINGS, "*", "Allowed Host headers of HTTP requests without TLS; empty or * for any.");
     }
 
@@ -505,13 +510,12 @@ public final class ServerFlags {
                 "console-listen-url",
                 URLS,
                 "",
-                "URL of the web console; off by default. Protect it with --console-token-file, or with"
-                        + " https and --client-cert-auth.");
+                "URL of the web console; off by default. It needs a token, or with https and --client-cert-auth a certificate.");
         flag(
                 "console-token-file",
                 STRING,
                 "",
-                "File with a token that every console request must carry, as a password or bearer token.");
+                "File with a token that every console request must carry, as a password or bearer token. Default: one that is generated, in a file that the log names.");
         flag("warning-apply-duration", DURATION, "100ms", "Log a warning when applying a request takes longer.");
         flag("warning-unary-request-duration", DURATION, "300ms", "Log a warning when a unary request takes longer.");
         flag("enable-pprof", BOOL, "false", "Serve Go's profiler.")

@@ -31,6 +31,12 @@ public final class ClusterBootstrap implements Bootstrap.InitialFlags {
 
     public static Bootstrap.Result of(ServerConfig config, Startup.Plan plan, DataDir dir, PeerDirectory directory)
             throws IOException {
+        boolean bootstraps = config.selfManaged() == null
+                ? plan.identity() == null && !config.initialCluster().existing()
+                : !plan.settings().initialMembers().isEmpty();
+        if (bootstraps) {
+            OpenPorts.refuse(config.proxy());
+        }
         return Bootstrap.run(plan, config.selfManaged() == null ? new ClusterBootstrap(config) : null, dir, directory);
     }
 

@@ -147,9 +147,6 @@ final class HealthWiring implements AutoCloseable {
 
         add(new PeerTrustCheck(config.proxy().api().tls(), config.proxy().peerTls(), member.auth()::isEnabled));
         add(found -> OpenPorts.of(config.proxy(), member.auth().isEnabled()).forEach(found));
-        EmptyPasswordCheck passwords = new EmptyPasswordCheck(member.auth());
-        add(passwords);
-        pollers.add(MemberThreads.system().pollInBackground("passwords", passwords::hashNext));
         register(registry);
         PeerCheck peers = new PeerCheck(member, System::nanoTime);
         BackupCheck backups = new BackupCheck(metrics, peers::reports, backup.changesEvery(), CLOCK);

@@ -8,6 +8,7 @@ import io.garboard.lifecycle.startup.EtcdImport;
 import io.garboard.lifecycle.startup.ImportSpace;
 import io.garboard.proxy.tls.PemFile;
 import io.garboard.server.config.ServerConfig;
+import io.garboard.server.config.UpstreamProxyConfig;
 import io.garboard.server.launch.DataDirectory;
 import io.garboard.server.launch.StartException;
 import io.garboard.spi.storage.StorageException;
@@ -38,6 +39,16 @@ public record ImportChecks(ServerConfig config) {
             throw new IOException(e.getMessage(), e);
         }
         return "Garboard accepts them";
+    }
+
+    /** Checks the settings of {@code garboard proxy}. */
+    public static String flags(UpstreamProxyConfig proxy) throws IOException {
+        try {
+            Preflight.checkEncryption(proxy.encryptionConfig(), proxy.pluginDir(), proxy.kubernetes());
+        } catch (StartException e) {
+            throw new IOException(e.getMessage(), e);
+        }
+        return "garboard proxy accepts them";
     }
 
     /** Opens the backend in a temporary directory, because only the backend can validate its options. */
@@ -93,6 +104,16 @@ public record ImportChecks(ServerConfig config) {
         return expiry.equals(Instant.MAX) ? "none are configured" : "valid until " + expiry;
     }
 
+    /** Whether Garboard already runs on the data directory, so that there is nothing to import. */
+    public boolean isImported() {
+        try {
+            return DirState.inspect(dir()).content() == DirState.Content.GARBOARD;
+        } catch (IOException e) {
+            // dataDirectory() reports an unreadable data directory.
+            return false;
+        }
+    }
+
     public String dataDirectory() throws IOException {
         if (config.dataDir().toAbsolutePath().normalize().endsWith("server/db/etcd")) {
             throw new IOException(config.dataDir()
@@ -102,7 +123,7 @@ public record ImportChecks(ServerConfig config) {
         if (DirState.inspect(dir()).content() != DirState.Content.ETCD) {
             throw new IOException(
                     config.dataDir()
-                            + " is not the data directory of an etcd member, or also holds Garboard's data: run this on etcd's node, as a user who can read that directory");
+                            + " is not the data directory of an etcd member, or also holds Garboard's data: run this on the member's node, as a user who can read that directory");
         }
         EtcdImport.checkLayout(dir());
         var unused = StoppedEtcd.identity(config.dataDir());

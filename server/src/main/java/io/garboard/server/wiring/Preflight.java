@@ -2,6 +2,7 @@ package io.garboard.server.wiring;
 
 import io.garboard.config.ListenUrl;
 import io.garboard.core.member.state.MemberConfig;
+import io.garboard.core.service.KubernetesPrefixes;
 import io.garboard.core.wal.WalIdentity;
 import io.garboard.encryption.config.EncryptionConfig;
 import io.garboard.encryption.config.KeyServiceCatalog;
@@ -10,6 +11,7 @@ import io.garboard.proxy.ProxyConfig;
 import io.garboard.proxy.peer.PeerConfig;
 import io.garboard.proxy.tls.PeerTls;
 import io.garboard.proxy.tls.ReloadingTls;
+import io.garboard.server.config.GeneratedConsoleToken;
 import io.garboard.server.config.ServerConfig;
 import io.garboard.server.launch.StartException;
 import io.garboard.spi.encryption.KeyEncryptionService;
@@ -28,6 +30,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Checks the configuration before an import or a backend conversion changes the data, because after a failed start
@@ -58,13 +61,18 @@ public final class Preflight {
     /** Checks the member, encryption and backup settings. {@code garboard preflight} also calls it while etcd runs. */
     static void checkSettings(ServerConfig config) throws StartException, IOException {
         var unused = member(config);
-        checkEncryption(config);
+        checkEncryption(
+                config.encryptionConfig(), config.pluginDir(), config.core().kubernetes());
         BackupWiring.open(config.backupConfig(), config.pluginDir()).close();
     }
 
     /** @param loadsTls whether to parse the TLS files, which needs Netty, or only check that they are readable */
     static void checkNetwork(ServerConfig config, boolean loadsTls) throws IOException {
         config.proxy().generateCertificates();
+        GeneratedConsoleToken consoleToken = config.proxy().generatedConsoleToken();
+        if (consoleToken != null) {
+            consoleToken.save();
+        }
         ProxyConfig api = config.proxy().api();
         PeerConfig peers = config.proxy().peers(ANY_MEMBER);
         if (loadsTls || !TlsFile.of(config).stream().map(TlsFile::path).allMatch(Files::isReadable)) {
@@ -125,10 +133,10 @@ public final class Preflight {
     }
 
     /** Wraps and unwraps a test key. Without a working key service, a member would start but not become ready. */
-    private static void checkEncryption(ServerConfig config) throws StartException, IOException {
-        KeyServiceCatalog catalog = EncryptionWiring.keyServices(config.encryptionConfig(), config.pluginDir());
-        EncryptionConfig encryption = EncryptionWiring.read(
-                config.encryptionConfig(), catalog, config.core().kubernetes());
+    static void checkEncryption(@Nullable Path file, @Nullable Path pluginDir, KubernetesPrefixes kubernetes)
+            throws StartException, IOException {
+        KeyServiceCatalog catalog = EncryptionWiring.keyServices(file, pluginDir);
+        EncryptionConfig encryption = EncryptionWiring.read(file, catalog, kubernetes);
         if (encryption == null) {
             return;
         }

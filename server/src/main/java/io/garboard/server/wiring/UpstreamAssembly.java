@@ -54,6 +54,9 @@ public final class UpstreamAssembly implements ProxyProcess.Assembly {
         warmUp.await();
         Parts parts = new Parts();
         try {
+            if (config.generatedConsoleToken() != null) {
+                config.generatedConsoleToken().save();
+            }
             EventLoops loops = EventLoops.ofProxy();
             MemberThreads threads = MemberThreads.system();
             UpstreamSuccession route = new UpstreamSuccession(config.upstream(), config.successor(), loops.group());

@@ -62,6 +62,44 @@ class CommandsTest {
         assertThat(err()).contains("can be full before the quota");
     }
 
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            ''                                                            | 0 | Ready for the upgrade
+            --client-cert-auth --listen-client-http-urls=http://0.0.0.0:1 | 4 | FAIL  ports
+            --client-cert-auth --listen-peer-urls=http://0.0.0.0:1        | 4 | FAIL  peer port
+            --client-cert-auth --listen-peer-urls=http://0.0.0.0:1 --allow-open-ports | 0 | can act as a member
+            --client-cert-allowed-cn=a                                    | 4 | needs --trusted-ca-file
+            --console-listen-url=http://127.0.0.1:1                       | 0 | generated token
+            --config-file=DIR/good.yaml --auto-defrag=false               | 0 | --auto-defrag takes effect
+            --config-file=DIR/good.yaml --encryption-config=DIR/absent    | 4 | FAIL  flags: --encryption-config
+            --config-file=DIR/good.yaml --restore-id=a                    | 4 | remove it before the upgrade
+            --config-file=DIR/bad.yaml                                    | 4 | write encryption-config
+            """)
+    void preflightFindsWhatAnUpgradeChanges(String flags, int exitCode, String text, @TempDir Path directory)
+            throws IOException {
+        DataDir dir = DataDirectory.at(directory, null);
+        Files.createFile(Files.createDirectories(dir.path(Name.STORAGE)).resolve("data"));
+        Files.writeString(directory.resolve("good.yaml"), "data-dir: " + directory);
+        Files.writeString(directory.resolve("bad.yaml"), "encryption_config: a");
+        environment.put("ETCDCTL_ENDPOINTS", "unix://" + directory.resolve("absent"));
+        String command = ("preflight -- server --data-dir=DIR " + flags).replace("DIR", directory.toString());
+
+        assertThat(run(command.strip().split(" ", -1))).as(out()).isEqualTo(exitCode);
+        assertThat(out() + err()).contains(text);
+    }
+
+    @Test
+    void preflightChecksAProxysManifest(@TempDir Path directory) throws IOException {
+        environment.put("ETCDCTL_ENDPOINTS", "unix://" + directory.resolve("absent"));
+        String pod = "spec: {containers: [{name: garboard, args: [proxy, '--upstream=https://127.0.0.1:1'%s]}]}";
+        Path file = Files.writeString(directory.resolve("pod.yaml"), pod.formatted(""));
+        assertThat(run("preflight", "--manifest=" + file)).as(out()).isZero();
+
+        Files.writeString(file, pod.formatted(", --upstream-cert=a, --upstream-key=a"));
+        assertThat(run("preflight", "--manifest=" + file)).isEqualTo(4);
+        assertThat(out()).contains("would act with --upstream-cert");
+    }
+
     @Test
     void inspectNamesAForcedStartAsScriptsKnowIt(@TempDir Path directory) throws IOException {
         DataDir dir = DataDirectory.at(directory, null);

@@ -112,8 +112,7 @@ class ConfigLoaderTest {
     @CsvSource({", false", "--cors=, false", "--cors=*, true", "--cors=http://a.example, true"})
     void browserAccessToTheApiIsOptIn(@Nullable String flag, boolean expected) throws Exception {
         AccessRules access = (flag == null ? load() : load(flag)).proxy().api().access();
-        assertThat(access.allowsApiOrigin("http://a.example")).isEqualTo(expected);
-        assertThat(access.allowsOrigin("http://a.example")).isTrue();
+        assertThat(access.allowsOrigin("http://a.example")).isEqualTo(expected);
     }
 
     @Test
@@ -408,6 +407,7 @@ class ConfigLoaderTest {
     void theSuccessorsKeyDefaultsToTheUpstreams() throws Exception {
         List<String> flags = List.of(
                 "--upstream=https://127.0.0.1:1",
+                "--listen-client-urls=unix://socket",
                 "--upstream-cert=old.crt",
                 "--upstream-key=both.key",
                 "--successor=https://127.0.0.1:2",

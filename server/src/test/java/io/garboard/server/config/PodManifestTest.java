@@ -102,6 +102,10 @@ class PodManifestTest {
                   volumes: [{name: files, hostPath: {path: '%s'}}]
                 """.formatted(settings, directory));
 
-        assertThat(manifest.config().core().backendOptions().plain()).containsEntry("a", secret);
+        assertThat(ConfigLoader.validate(manifest.parse())
+                        .core()
+                        .backendOptions()
+                        .plain())
+                .containsEntry("a", secret);
     }
 }

@@ -89,7 +89,8 @@ class TlsFlagsTest {
     void inconsistentPeerTlsFlagsAreRefused() {
         assertThatThrownBy(() -> tls("--peer-client-cert-file=a"))
                 .hasMessage("ClientKeyFile and ClientCertFile must both be present or both absent[key: , cert: a]");
-        assertThatThrownBy(() -> tls("--peer-cert-allowed-cn=a", "--peer-cert-allowed-hostname=b"))
+        assertThatThrownBy(() ->
+                        tls("--peer-trusted-ca-file=ca", "--peer-cert-allowed-cn=a", "--peer-cert-allowed-hostname=b"))
                 .hasMessage("AllowedCN and AllowedHostname are mutually exclusive (cn=[a], hostname=[b])");
     }
 }

@@ -87,7 +87,6 @@ class ServerFlagsTest {
             cipher-suites=
             tls-min-version=TLS1.2
             tls-max-version=
-            cors=*
             host-whitelist=*
             auth-token=simple
             auth-token-ttl=300
@@ -123,6 +122,7 @@ class ServerFlagsTest {
 
     private static final List<String> OTHERS = List.of(
             "backend",
+            "allow-open-ports",
             "backend-option",
             "encryption-config",
             "backup-config",
@@ -158,6 +158,8 @@ class ServerFlagsTest {
             "continue-from-member",
             "leave-file",
             "external-membership",
+            // etcd allows every origin by default.
+            "cors",
             // Without a limit in etcd; see docs/compatibility.md.
             "max-concurrent-streams",
             // These three have defaults that do not fit a line or are not in every release.

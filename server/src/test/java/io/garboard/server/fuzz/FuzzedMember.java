@@ -194,6 +194,10 @@ final class FuzzedMember implements AutoCloseable {
         return Integer.parseInt(url.substring(url.lastIndexOf(':') + 1));
     }
 
+    String consoleToken() throws IOException {
+        return Files.readString(directory.resolve("data/console-token")).strip();
+    }
+
     int consolePort() {
         return consolePort;
     }

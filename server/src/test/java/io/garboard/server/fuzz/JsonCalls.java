@@ -74,8 +74,13 @@ final class JsonCalls {
         if (draws.oneIn(16)) {
             headers.set(1, draws.of("GET", "OPTIONS", "HEAD", "PUT"));
         }
-        headers.addAll(
-                List.of("authorization", rpc.namesPeers() || damagesPath || draws.oneIn(8) ? Tokens.APP : Tokens.ROOT));
+        boolean isConsole = routes.equals(CONSOLE);
+        if (isConsole && !draws.oneIn(16)) {
+            headers.addAll(List.of("authorization", "Bearer " + member.consoleToken()));
+        }
+        headers.addAll(List.of(
+                isConsole ? "grpc-metadata-token" : "authorization",
+                rpc.namesPeers() || damagesPath || draws.oneIn(8) ? Tokens.APP : Tokens.ROOT));
         if (rpc.waits() || damagesPath) {
             headers.addAll(List.of("grpc-timeout", "10m"));
         }
@@ -88,7 +93,6 @@ final class JsonCalls {
         if (draws.oneIn(4)) {
             body = draws.damaged(body);
         }
-        boolean isConsole = routes.equals(CONSOLE);
         Response response;
         if (draws.oneIn(4)) {
             response = member.checked(

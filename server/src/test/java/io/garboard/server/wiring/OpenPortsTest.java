@@ -19,10 +19,8 @@ class OpenPortsTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             CLIENT_TLS                                                                        | false | ''
-            CLIENT_TLS --listen-client-http-urls=http://127.0.0.1:2                           | false | client_port_open
-            CLIENT_TLS --listen-client-http-urls=http://127.0.0.1:2                           | true  | client_port_open
-            CLIENT_TLS --listen-client-http-urls=unix://socket                                | false | ''
-            --client-cert-auth                                                                | false | client_port_open
+            --listen-peer-urls=http://0.0.0.0:3 --client-cert-auth                            | false | peer_port_open
+            --listen-peer-urls=http://0.0.0.0:3 --peer-client-cert-auth                       | false | peer_port_open
             --listen-peer-urls=http://0.0.0.0:3                                               | false | ''
             --listen-peer-urls=http://0.0.0.0:3                                               | true  | peer_port_open
             --listen-peer-urls=http://127.0.0.2:3,http://[::1]:3                              | true  | ''

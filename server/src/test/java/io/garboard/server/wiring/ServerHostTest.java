@@ -8,12 +8,15 @@ import io.garboard.core.datadir.DataDir;
 import io.garboard.core.datadir.Markers;
 import io.garboard.core.datadir.Name;
 import io.garboard.core.member.bootstrap.LogBootstrap;
+import io.garboard.core.member.state.ClusterSettings;
 import io.garboard.core.wal.FileDisk;
 import io.garboard.encryption.local.LocalKeyFile;
+import io.garboard.lifecycle.startup.Bootstrap;
 import io.garboard.lifecycle.startup.DirState;
 import io.garboard.lifecycle.startup.StartFlags;
 import io.garboard.lifecycle.startup.Startup;
 import io.garboard.proxy.WarmUp;
+import io.garboard.proxy.peer.RemoteMembers;
 import io.garboard.server.config.ConfigLoader;
 import io.garboard.server.config.ServerConfig;
 import io.garboard.server.launch.DataDirectory;
@@ -136,6 +139,34 @@ class ServerHostTest {
                         .hasMessageStartingWith(error.strip());
                 assertThat(DirState.inspect(data.dir()).identity()).isNull();
             }
+        }
+    }
+
+    /** No listener opens on that address, which is reserved for documentation. */
+    @Test
+    void anOpenPeerPortRefusesOnlyABootstrap() throws Exception {
+        String open = "--listen-peer-urls=http://192.0.2.1:1";
+        ServerConfig config = config(open, "--client-cert-auth");
+        DataDir dir = DataDirectory.at(directory.resolve("data"), null);
+        DataDirectory.open(dir).close();
+        RemoteMembers nobody = new RemoteMembers(null);
+        ClusterSettings settings = config.core().cluster();
+        Startup.Plan empty = new Startup.Plan("lmdb", settings, null);
+        assertThatThrownBy(() -> ClusterBootstrap.of(config, empty, dir, nobody))
+                .hasMessageContainingAll("http://192.0.2.1:1", "--allow-open-ports");
+        Bootstrap.Result allowed =
+                ClusterBootstrap.of(config(open, "--client-cert-auth", "--allow-open-ports"), empty, dir, nobody);
+
+        ServerConfig managed =
+                config(open, "--client-cert-auth", "--self-managed", "--initial-cluster=default=http://localhost:2380");
+        Startup.Plan founding = new Startup.Plan("lmdb", allowed.settings(), allowed.identity());
+        assertThatThrownBy(() -> ClusterBootstrap.of(managed, founding, dir, nobody))
+                .hasMessageContaining("--allow-open-ports");
+
+        Startup.Plan restart = new Startup.Plan("lmdb", settings, allowed.identity());
+        for (ServerConfig existing : List.of(config, managed)) {
+            assertThat(ClusterBootstrap.of(existing, restart, dir, nobody).identity())
+                    .isEqualTo(allowed.identity());
         }
     }
 

@@ -23,8 +23,6 @@ export async function ask(path, body = {}, timeoutMillis = 30_000) {
   });
   const text = await response.text();
   if (response.ok) {
-    const anonymous = !used && path !== SIGN_IN;
-    document.getElementById('unprotected').hidden = !(anonymous && response.headers.has('Garboard-Console-Open'));
     return JSON.parse(text);
   }
   const message = messageIn(text) || `This member returned HTTP status ${response.status}.`;

@@ -271,6 +271,8 @@ class IdentityTest {
                 List.of("https://127.0.0.1:" + ServerProcess.somePort()),
                 tls(
                                 "--upstream=" + etcd.moreClientUrls().get(0),
+                                // The test's own clients use a plain URL.
+                                "--allow-open-ports",
                                 "--upstream-cacert=" + certificates.path("ca.crt"),
                                 "--upstream-cert=" + certificates.path(API_SERVER + ".crt"),
                                 "--upstream-key=" + certificates.path(API_SERVER + ".key"))

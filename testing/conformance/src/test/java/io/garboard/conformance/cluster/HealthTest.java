@@ -56,6 +56,8 @@ class HealthTest extends SelfManagedMembers {
             new Case("keyring_closed", "GarboardKeyringClosed", 1, () -> replaceKey(true)),
             new Case("backup_failing", "GarboardProblem", 1, this::moveBackupStore));
 
+    private static final String CONSOLE_TOKEN = "0123456789abcdef";
+
     private final String console = "http://127.0.0.1:" + ServerProcess.somePort();
 
     /** Faults hit the last member. The command and the console ask only the first; the command uses TLS. */
@@ -138,6 +140,7 @@ class HealthTest extends SelfManagedMembers {
         ownFlags.get(members.get(0))
                 .addAll(List.of(
                         "--console-listen-url=" + console,
+                        "--console-token-file=" + Files.writeString(directory.resolve("console-token"), CONSOLE_TOKEN),
                         "--listen-client-urls=" + members.get(0).endpoint() + "," + endpoint));
     }
 
@@ -158,7 +161,6 @@ class HealthTest extends SelfManagedMembers {
         });
     }
 
-    /** Only this start demands client certificates: beside the test's plain URLs, that raises client_port_open for good. */
     private void checkWaitingMember(ServerProcess first) throws Exception {
         List<String> mutualTls = List.of("--client-cert-auth", "--trusted-ca-file=" + certificates.path("ca.crt"));
         ownFlags.get(first).addAll(mutualTls);
@@ -341,12 +343,14 @@ class HealthTest extends SelfManagedMembers {
 
     /** Empty without a response. */
     private String post(String url, String body) {
-        HttpRequest request = HttpRequest.newBuilder(URI.create(url))
+        HttpRequest.Builder request = HttpRequest.newBuilder(URI.create(url))
                 .version(HttpClient.Version.HTTP_1_1)
                 .timeout(Duration.ofSeconds(5))
-                .POST(BodyPublishers.ofString(body))
-                .build();
-        return http.sendAsync(request, BodyHandlers.ofString())
+                .POST(BodyPublishers.ofString(body));
+        if (url.startsWith(console + "/")) {
+            request.header("authorization", "Bearer " + CONSOLE_TOKEN);
+        }
+        return http.sendAsync(request.build(), BodyHandlers.ofString())
                 .handle((response, error) -> response == null ? "" : response.body())
                 .join();
     }

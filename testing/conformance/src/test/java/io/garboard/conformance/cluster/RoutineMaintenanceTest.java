@@ -122,13 +122,7 @@ class RoutineMaintenanceTest {
                 status[0] = Tool.GARBOARD
                         .run("status", "--endpoints=" + cluster.endpoints())
                         .out();
-                List<String> problems = status[0]
-                        .lines()
-                        .filter(line -> line.matches("[A-Z]+ [a-z_]+, .*"))
-                        .toList();
-                // Each member has a plain URL for the test's own clients.
-                return problems.size() == MEMBERS.size()
-                        && problems.stream().allMatch(line -> line.startsWith("WARNING client_port_open,"));
+                return status[0].contains("No problems.");
             });
         }
     }

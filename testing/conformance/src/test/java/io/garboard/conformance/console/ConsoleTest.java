@@ -34,17 +34,26 @@ final class ConsoleTest {
     private static final List<String> VIEWS =
             List.of("cluster", "space", "activity", "changes", "object//registry/pods/busy/web-1", "actions");
 
+    private static final String TOKEN = "0123456789abcdef";
+
     private final String console = "http://localhost:" + ServerProcess.somePort();
+    private String tokenFlag = "";
 
     @BeforeEach
-    void needsABrowser() {
+    void needsABrowser(@TempDir Path directory) throws Exception {
+        tokenFlag = "--console-token-file=" + Files.writeString(directory.resolve("token"), TOKEN);
         assumeThat(Browser.isInstalled())
                 .as("chromium and chromedriver are on the PATH")
                 .isTrue();
     }
 
     private ServerProcess launch() throws Exception {
-        return ServerProcess.launch(ServerKind.GARBOARD_LMDB, "--console-listen-url=" + console, "--bcrypt-cost=4");
+        return ServerProcess.launch(
+                ServerKind.GARBOARD_LMDB, "--console-listen-url=" + console, tokenFlag, "--bcrypt-cost=4");
+    }
+
+    private Browser browser(String token) {
+        return new Browser(console.replace("//", "//any:" + token + "@"));
     }
 
     private static void fill(EtcdClient client) {
@@ -87,9 +96,9 @@ final class ConsoleTest {
                 List.of(ServerKind.GARBOARD_LMDB, ServerKind.GARBOARD_SQLITE, ServerKind.GARBOARD_LMDB);
         try (ClusterProcesses cluster = ClusterProcesses.launch(
                         kinds, member -> member.release(member.name().endsWith("3") ? earlier : null));
-                Browser browser = new Browser(console)) {
+                Browser browser = browser(TOKEN)) {
             cluster.member(1).stop();
-            cluster.member(1).startWithoutWaiting("--console-listen-url=" + console);
+            cluster.member(1).startWithoutWaiting("--console-listen-url=" + console, tokenFlag);
             cluster.member(1).awaitReady();
             browser.open("cluster");
             browser.await("#view table", "lmdb " + version);
@@ -104,13 +113,11 @@ final class ConsoleTest {
     void consoleShowsTheDataNeededToDiagnoseAnIncident() throws Exception {
         try (ServerProcess server = launch();
                 EtcdClient client = server.connect();
-                Browser browser = new Browser(console)) {
+                Browser browser = browser(TOKEN)) {
             fill(client);
             browser.open("cluster");
             assertThat(browser.await("#view", "leader")).contains("Healthy", "--backup-config");
             browser.await("#view table", "Backend");
-
-            browser.await("#unprotected", "--console-token-file");
 
             browser.open("space");
             assertThat(browser.await("#view table", "pods")).containsSubsequence("pods", "leases", "secrets");
@@ -161,9 +168,10 @@ final class ConsoleTest {
         try (ServerProcess server = ServerProcess.launch(
                         ServerKind.GARBOARD_LMDB,
                         "--console-listen-url=" + console,
+                        tokenFlag,
                         "--kubernetes-prefix=/registry/b");
                 EtcdClient client = server.connect();
-                Browser browser = new Browser(console)) {
+                Browser browser = browser(TOKEN)) {
             put(client, "/registry/b/configmaps/shop/settings", "blue");
             browser.open("object//registry/b/configmaps/shop/settings");
             assertThat(browser.await("#view", "garboard undelete"))
@@ -188,7 +196,7 @@ final class ConsoleTest {
     void userWithoutFullReadAccessSeesNoData() throws Exception {
         try (ServerProcess server = launch();
                 EtcdClient client = server.connect();
-                Browser browser = new Browser(console)) {
+                Browser browser = browser(TOKEN)) {
             fill(client);
             addUsers(client.auth());
             for (String view : VIEWS) {
@@ -209,27 +217,28 @@ final class ConsoleTest {
     }
 
     @Test
-    void theTokenWorksTogetherWithAnEtcdUser(@TempDir Path directory) throws Exception {
-        String token = "0123456789abcdef";
-        Path file = Files.writeString(directory.resolve("token"), token);
+    void theGeneratedTokenWorksTogetherWithAnEtcdUser() throws Exception {
         try (ServerProcess server = ServerProcess.launch(
                         ServerKind.GARBOARD_LMDB,
                         "--console-listen-url=" + console,
-                        "--console-token-file=" + file,
                         "--bcrypt-cost=4",
                         "--log-level=debug");
                 EtcdClient client = server.connect();
-                Browser browser = new Browser(console.replace("//", "//any:" + token + "@"))) {
+                Browser browser = browser(generatedToken(server))) {
             fill(client);
             browser.open("cluster");
-            assertThat(browser.await("main", "leader")).doesNotContain("unprotected");
+            browser.await("main", "leader");
             addUsers(client.auth());
             browser.open("space");
             browser.await("#sign-in", "Sign in");
             browser.signIn("root", "root");
             browser.await("#view table", "pods");
-            assertThat(server.log()).doesNotContain(token, "requires no token");
+            assertThat(server.log()).doesNotContain(generatedToken(server));
         }
+    }
+
+    private static String generatedToken(ServerProcess server) throws Exception {
+        return Files.readString(server.dataDirectory().resolve("console-token")).strip();
     }
 
     /** {@code ann} may read the pods, and nothing else. */

@@ -185,7 +185,7 @@ class GatewayTest {
     @BeforeAll
     static void start() throws IOException {
         etcdServer = ServerProcess.launch(ServerKind.ETCD, "--unsafe-no-fsync");
-        otherServer = ServerProcess.launch(ServerKind.firstUnderTest(), "--unsafe-no-fsync");
+        otherServer = ServerProcess.launch(ServerKind.firstUnderTest(), "--unsafe-no-fsync", "--cors=*");
         etcd = new JsonClient(etcdServer);
         other = new JsonClient(otherServer);
     }

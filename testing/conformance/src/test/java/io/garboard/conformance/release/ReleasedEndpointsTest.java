@@ -30,6 +30,8 @@ class ReleasedEndpointsTest {
     private final HttpClient http =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
+    private String consoleToken = "";
+
     @Test
     void routesAndMetricsAreServed(@TempDir Path directory) throws Exception {
         EncryptionFiles keys = new EncryptionFiles(directory);
@@ -43,6 +45,8 @@ class ReleasedEndpointsTest {
             member.stop();
             member.startWithoutWaiting("--console-listen-url=" + console);
             member.awaitReady();
+            consoleToken = Files.readString(member.dataDirectory().resolve("console-token"))
+                    .strip();
             new Etcdctl(member.endpoint()).insist("put", "secrets/a", "b");
             new Etcdctl(member.endpoint()).insist("put", "/registry/pods/a/b", "c");
             assertThat(send(member.endpoint() + "/v3/never/released").statusCode())
@@ -81,7 +85,9 @@ class ReleasedEndpointsTest {
 
     /** API routes get a malformed body, so that nothing is executed. */
     private HttpResponse<String> send(String url) throws IOException, InterruptedException {
-        HttpRequest.Builder request = HttpRequest.newBuilder(URI.create(url)).timeout(PATIENCE);
+        HttpRequest.Builder request = HttpRequest.newBuilder(URI.create(url))
+                .timeout(PATIENCE)
+                .header("authorization", "Bearer " + consoleToken);
         if (url.contains("/v3/")) {
             request.POST(HttpRequest.BodyPublishers.ofString("malformed"));
         }
