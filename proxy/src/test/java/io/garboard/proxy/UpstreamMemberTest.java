@@ -8,6 +8,9 @@ import io.garboard.core.error.EtcdError;
 import io.garboard.core.member.Eventually;
 import io.garboard.etcd.mvcc.Event;
 import io.garboard.etcd.mvcc.KeyValue;
+import io.garboard.etcd.rpc.AuthGrpc.AuthBlockingStub;
+import io.garboard.etcd.rpc.AuthenticateRequest;
+import io.garboard.etcd.rpc.AuthenticateResponse;
 import io.garboard.etcd.rpc.KVGrpc.KVBlockingStub;
 import io.garboard.etcd.rpc.KVGrpc.KVStub;
 import io.garboard.etcd.rpc.PutRequest;
@@ -243,5 +246,19 @@ final class UpstreamMemberTest {
 
         @Override
         public void onCompleted() {}
+    }
+
+    @Test
+    void anEmptyPasswordThatEtcdAcceptsGetsNoToken() throws Exception {
+        try (RunningProxy etcd = new RunningProxy();
+                UpstreamChain proxy = new UpstreamChain(etcd)) {
+            etcd.member.authenticate = callback -> callback.succeed(
+                    AuthenticateResponse.newBuilder().setToken("token").build());
+            AuthBlockingStub auth = proxy.client(AuthBlockingStub.class);
+            AuthenticateRequest.Builder root = AuthenticateRequest.newBuilder().setName("root");
+            assertThatThrownBy(() -> auth.authenticate(root.build())).hasMessageContaining("authentication failed");
+            assertThat(auth.authenticate(root.setPassword("p").build()).getToken())
+                    .isEqualTo("token");
+        }
     }
 }

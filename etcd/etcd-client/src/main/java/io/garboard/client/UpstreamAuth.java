@@ -77,7 +77,11 @@ final class UpstreamAuth implements AuthService {
     @Override
     public void authenticate(
             RequestContext context, AuthenticateRequest request, ResponseCallback<AuthenticateResponse> callback) {
-        calls.call(AuthGrpc.getAuthenticateMethod(), Kind.READS, context, request, callback);
+        // The upstream is asked anyway, since clients go by its error while authentication is off.
+        ResponseCallback<AuthenticateResponse> checked = AuthService.isEmptyPassword(request.getPassword())
+                ? callback.then(token -> callback.fail(EtcdError.AUTH_FAILED))
+                : callback;
+        calls.call(AuthGrpc.getAuthenticateMethod(), Kind.READS, context, request, checked);
     }
 
     @Override

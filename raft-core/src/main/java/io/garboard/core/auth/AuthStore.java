@@ -19,6 +19,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -39,6 +40,10 @@ public final class AuthStore {
     private final SimpleTokens tokens;
     private volatile AuthState state = AuthState.INITIAL;
 
+    // When passwords were set, as far as this process has seen it. Neither is stored, nor affects what is applied.
+    private final Map<String, Long> passwordRevisions = new ConcurrentHashMap<>();
+    private volatile long loadedRevision;
+
     public AuthStore(SimpleTokens tokens) {
         this.tokens = tokens;
     }
@@ -58,6 +63,12 @@ public final class AuthStore {
                 load(view, Tables.AUTH_USERS, User.parser()),
                 load(view, Tables.AUTH_ROLES, Role.parser()));
         tokens.clear();
+        loadedRevision = state.revision();
+    }
+
+    /** Returns whether the user's password may have been set since the caller logged in. */
+    boolean predatesPassword(AuthInfo caller) {
+        return caller.revision() < Math.max(loadedRevision, passwordRevisions.getOrDefault(caller.user(), 0L));
     }
 
     private static <T extends MessageLite> Map<String, T> load(ReadView view, Table table, Parser<T> parser)
@@ -93,11 +104,22 @@ public final class AuthStore {
         if (changed.isOk() && !changed.value().equals(before)) {
             AuthState after = changed.value();
             store(before, after, rows);
+            notePassword(change, after.revision());
             state = after;
             invalidateTokens(change);
             LOG.info("users or roles changed: change={} revision={}", change.getChangeCase(), after.revision());
         }
         return changed.error();
+    }
+
+    private void notePassword(AuthChange change, long revision) {
+        if (change.hasAddUser()) {
+            passwordRevisions.put(change.getAddUser().getName(), revision);
+        } else if (change.hasChangePassword()) {
+            passwordRevisions.put(change.getChangePassword().getName(), revision);
+        } else if (change.hasDeleteUser()) {
+            passwordRevisions.remove(change.getDeleteUser().getName());
+        }
     }
 
     /** Invalidates the simple tokens that the change affects. Changes of roles and permissions affect none. */

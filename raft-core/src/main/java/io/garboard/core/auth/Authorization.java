@@ -64,7 +64,10 @@ public final class Authorization implements WatchPermissions {
         SignedTokens signed = config.signedTokens();
         if (signed != null) {
             SignedTokens.Claims claims = signed.parse(token);
-            return new ParsedToken(token, -1, state -> claims == null ? null : claims.user());
+            return new ParsedToken(token, -1, state -> {
+                AuthInfo user = claims == null ? null : claims.user();
+                return user == null || store.predatesPassword(user) ? null : user;
+            });
         }
         SimpleTokens.Parsed simple = tokens.parse(token);
         return new ParsedToken(token, simple == null ? -1 : simple.index(), state -> {

@@ -4,7 +4,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Self-contained tokens (JWT) that carry a user name and an auth revision. Any change of users or roles invalidates
- * them for reading and writing keys. As in etcd, administrative requests check only the user name. Thread-safe; no
+ * them for reading and writing keys. A change of the user's password invalidates them for every request. Thread-safe; no
  * method blocks.
  */
 public interface SignedTokens {

@@ -2,7 +2,6 @@ package io.garboard.core.service;
 
 import io.garboard.core.error.EtcdError;
 import io.garboard.etcd.auth.Role;
-import io.garboard.etcd.auth.User;
 import io.garboard.etcd.rpc.AuthDisableRequest;
 import io.garboard.etcd.rpc.AuthDisableResponse;
 import io.garboard.etcd.rpc.AuthEnableRequest;
@@ -58,9 +57,12 @@ public interface AuthService {
         return false;
     }
 
-    /** The users in this member's applied state, by name, for its own checks; empty if they are unknown. */
-    default Map<String, User> users() {
-        return Map.of();
+    /**
+     * Whether bcrypt takes this for the empty password, which logs nobody in. bcrypt repeats a password and a NUL to fill
+     * 72 bytes, and ignores the rest.
+     */
+    static boolean isEmptyPassword(String password) {
+        return password.chars().limit(72).allMatch(c -> c == 0);
     }
 
     /** The roles in this member's applied state, by name, for its own checks; empty if they are unknown. */

@@ -11,6 +11,7 @@ import io.garboard.core.command.AuthToken;
 import io.garboard.core.command.Command;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.member.state.Proposals;
+import io.garboard.core.service.AuthService;
 import io.garboard.core.service.Caller;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.ResponseCallback;
@@ -102,7 +103,9 @@ final class Authenticator {
         User user = state.users().get(request.getName());
         boolean hasPassword = user != null && !user.getOptions().getNoPassword();
         byte[] hash = user != null && hasPassword ? user.getPassword().toByteArray() : dummyHash();
-        boolean matches = config.passwords().matches(request.getPassword(), hash) && hasPassword;
+        boolean matches = config.passwords().matches(request.getPassword(), hash)
+                && hasPassword
+                && !AuthService.isEmptyPassword(request.getPassword());
         SignedTokens signer = config.signedTokens();
         // Sign once for the whole batch: thousands of signatures would hold up other callers' logins.
         String signed =

@@ -135,11 +135,6 @@ final class RaftAuthService implements AuthService {
     }
 
     @Override
-    public Map<String, User> users() {
-        return authorization.state().users();
-    }
-
-    @Override
     public Map<String, Role> roles() {
         return authorization.state().roles();
     }

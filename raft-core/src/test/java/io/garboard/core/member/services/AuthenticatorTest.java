@@ -14,6 +14,8 @@ import io.garboard.core.auth.SignedTokens;
 import io.garboard.core.auth.SimpleTokens;
 import io.garboard.core.command.AuthChange;
 import io.garboard.core.error.EtcdError;
+import io.garboard.core.lease.Lessor;
+import io.garboard.core.lease.LessorConfig;
 import io.garboard.core.member.FakeNode;
 import io.garboard.core.member.NoRows;
 import io.garboard.core.member.state.Proposals;
@@ -23,6 +25,7 @@ import io.garboard.core.service.Caller;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.ResponseCallback;
 import io.garboard.core.task.SteppedThreads;
+import io.garboard.etcd.rpc.AuthUserAddRequest;
 import io.garboard.etcd.rpc.AuthUserChangePasswordRequest;
 import io.garboard.etcd.rpc.AuthenticateRequest;
 import io.garboard.etcd.rpc.AuthenticateResponse;
@@ -109,6 +112,42 @@ class AuthenticatorTest implements PasswordHasher, SignedTokens {
         assertThat(outcomes).containsExactly("CANNOT_SIGN_TOKEN", "CANNOT_SIGN_TOKEN");
     }
 
+    /** bcrypt cannot tell the last two from the empty one. */
+    @Test
+    void anEmptyPasswordLogsNobodyIn() {
+        for (String password : List.of("", "\0", "\0".repeat(72) + "x")) {
+            setPassword(password);
+            logIn(password);
+            threads.runAll();
+        }
+
+        assertThat(outcomes).containsExactly("AUTH_FAILED", "AUTH_FAILED", "AUTH_FAILED");
+    }
+
+    @Test
+    void aSignedTokenAdministersUntilItsOwnPasswordChanges() {
+        Authorization authorization = new Authorization(
+                new AuthConfig(this, this, Duration.ofMinutes(5), false),
+                store,
+                tokens,
+                new Lessor(LessorConfig.of(1_000), () -> 0, () -> 1));
+        RequestContext context = new RequestContext(1, caller, Long.MAX_VALUE);
+        String token = Long.toString(store.state().revision());
+        context.setCredentials(() -> token);
+        authorization.parseToken(context);
+
+        AuthChange another = AuthChange.newBuilder()
+                .setAddUser(AuthUserAddRequest.newBuilder().setName("another"))
+                .build();
+        assertThat(store.apply(another, authorization.caller(context).value(), new NoRows()))
+                .isNull();
+        assertThat(authorization.refusesAdministration(context)).isNull();
+
+        setPassword("new");
+        assertThat(authorization.refusesAdministration(context)).isEqualTo(EtcdError.INVALID_AUTH_TOKEN);
+        assertThat(authorization.caller(context).error()).as("for a proposal").isEqualTo(EtcdError.INVALID_AUTH_TOKEN);
+    }
+
     private void setPassword(String password) {
         AuthChange change = AuthChange.newBuilder()
                 .setChangePassword(AuthUserChangePasswordRequest.newBuilder()
@@ -161,6 +200,6 @@ class AuthenticatorTest implements PasswordHasher, SignedTokens {
 
     @Override
     public Claims parse(String token) {
-        throw new UnsupportedOperationException();
+        return () -> new AuthInfo(AuthState.ROOT, Long.parseLong(token));
     }
 }

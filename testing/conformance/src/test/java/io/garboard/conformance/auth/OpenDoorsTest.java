@@ -1,32 +1,33 @@
 package io.garboard.conformance.auth;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.garboard.conformance.etcdctl.Certificates;
-import io.garboard.conformance.harness.Await;
 import io.garboard.conformance.harness.EtcdClient;
 import io.garboard.conformance.harness.Etcdctl;
 import io.garboard.conformance.harness.ServerKind;
 import io.garboard.conformance.harness.ServerProcess;
 import io.garboard.conformance.harness.Tool;
+import io.garboard.etcd.rpc.AuthDisableRequest;
+import io.garboard.etcd.rpc.AuthGrpc.AuthBlockingStub;
 import io.garboard.etcd.rpc.AuthUserAddRequest;
+import io.garboard.etcd.rpc.AuthUserChangePasswordRequest;
+import io.garboard.etcd.rpc.AuthenticateRequest;
+import io.grpc.Metadata;
+import io.grpc.stub.MetadataUtils;
+import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What lets anyone in is named by {@code preflight} before an import, and by {@code status} and the log after it. */
+/** What lets anyone in on etcd is named by {@code preflight} before an import, or closed after it. */
 @Tag("conformance")
 class OpenDoorsTest {
 
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
-
     @Test
     void aUserWithAnEmptyPassword() throws Exception {
-        String warning = "Anyone can log in with an empty password as: careless";
         try (ServerProcess server = ServerProcess.launch(ServerKind.ETCD, "--bcrypt-cost=4")) {
             try (EtcdClient client = server.connect()) {
                 var unused = client.auth()
@@ -50,45 +51,66 @@ class OpenDoorsTest {
                     "--",
                     "--data-dir=" + server.dataDirectory(),
                     "--listen-peer-urls=http://0.0.0.0:2380");
-            assertThat(preflight.err()).contains(warning + ". ", "anyone who reaches http://0.0.0.0:2380");
+            assertThat(preflight.err()).contains("anyone who reaches http://0.0.0.0:2380");
             assertThat(preflight.exitCode()).as(preflight.out()).isZero();
 
             server.stop();
             server.become(null);
             server.start();
-            awaitStatus(server, warning, "--user=root:pw");
-
-            etcdctl.insist("--user=root:pw", "user", "delete", "careless");
-            Await.until(PATIENCE, server::logTail, () -> !status(server, "--user=root:pw")
-                    .contains("empty password"));
+            try (EtcdClient client = server.connect()) {
+                for (String password : List.of("", "\0")) {
+                    AuthenticateRequest login = AuthenticateRequest.newBuilder()
+                            .setName("careless")
+                            .setPassword(password)
+                            .build();
+                    assertThatThrownBy(() -> client.auth().authenticate(login))
+                            .hasMessageContaining("authentication failed");
+                }
+            }
         }
     }
 
     @Test
-    void aPlainUrlBesideClientCertificates(@TempDir Path directory) throws Exception {
-        Certificates certificates = new Certificates(directory);
-        certificates.sign("server");
+    void aJwtEndsWithItsPasswordAlsoAfterARestart(@TempDir Path directory) throws Exception {
+        Path key = Files.writeString(directory.resolve("key"), "k".repeat(32));
         try (ServerProcess server = ServerProcess.launch(
                 ServerKind.GARBOARD_LMDB,
-                "--client-cert-auth",
-                "--cert-file=" + certificates.path("server.crt"),
-                "--key-file=" + certificates.path("server.key"),
-                "--trusted-ca-file=" + certificates.path("ca.crt"))) {
-            awaitStatus(server, "127.0.0.1:" + server.clientPort() + " takes anyone");
+                "--bcrypt-cost=4",
+                "--auth-token=jwt,sign-method=HS256,ttl=1h,priv-key=" + key)) {
+            Etcdctl etcdctl = new Etcdctl(server.endpoint());
+            for (String command : List.of("user add root:old", "user grant-role root root", "auth enable")) {
+                etcdctl.insist(command.split(" ", -1));
+            }
+            Metadata token = new Metadata();
+            try (EtcdClient client = server.connect()) {
+                token.put(
+                        Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER),
+                        client.auth()
+                                .authenticate(AuthenticateRequest.newBuilder()
+                                        .setName("root")
+                                        .setPassword("old")
+                                        .build())
+                                .getToken());
+                var unused = with(token, client)
+                        .userChangePassword(AuthUserChangePasswordRequest.newBuilder()
+                                .setName("root")
+                                .setPassword("new")
+                                .build());
+            }
+            for (int start = 0; start < 2; start++) {
+                try (EtcdClient client = server.connect()) {
+                    assertThatThrownBy(() -> with(token, client).authDisable(AuthDisableRequest.getDefaultInstance()))
+                            .hasMessageContaining("invalid auth token");
+                }
+                server.stop();
+                server.start();
+            }
+            assertThat(etcdctl.insist("--user=root:new", "role", "add", "r").exitCode())
+                    .isZero();
         }
     }
 
-    private static void awaitStatus(ServerProcess server, String warning, String... flags) {
-        Await.until(
-                PATIENCE,
-                server::logTail,
-                () -> status(server, flags).contains(warning) && server.log().contains(warning));
-    }
-
-    private static String status(ServerProcess server, String... flags) throws Exception {
-        return Tool.GARBOARD
-                .run(Stream.concat(Stream.of("status", "--endpoints=" + server.endpoint()), Stream.of(flags))
-                        .toArray(String[]::new))
-                .out();
+    private static AuthBlockingStub with(Metadata token, EtcdClient client) {
+        return client.auth().withInterceptors(MetadataUtils.newAttachHeadersInterceptor(token));
     }
 }
