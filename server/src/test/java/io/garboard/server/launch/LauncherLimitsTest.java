@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.Map;
 import java.util.regex.Pattern;
@@ -63,15 +62,19 @@ class LauncherLimitsTest {
     }
 
     @Test
-    void theCrashLogGoesToAPrivateDirectoryOrNowhere(@TempDir Path root) throws Exception {
-        Path crashes = root.resolve("garboard-" + Files.getAttribute(root, "unix:uid"));
-        assertThat(launch(root, "0::/", "memory.max", "max", "")).contains("-XX:ErrorFile=" + crashes + "/hs_err");
-        assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(crashes)))
-                .isEqualTo("rwx------");
+    void aCrashWritesNoMemoryToDisk(@TempDir Path root) throws Exception {
+        assertThat(launch(root, "0::/", "memory.max", "max", ""))
+                .contains("-XX:ErrorFile=/dev/null", "-XX:-HeapDumpOnOutOfMemoryError", "-XX:-CreateCoredumpOnCrash")
+                .contains("core limit 0\n");
+        assertThat(root.resolve("proc/self/coredump_filter")).hasContent("0");
+    }
 
-        Files.delete(crashes);
-        Files.createSymbolicLink(crashes, root.resolve("app"));
-        assertThat(launch(root, "0::/", "memory.max", "max", "")).contains("-XX:ErrorFile=/dev/null");
+    @Test
+    void aCrashCanBeDebuggedOnRequest(@TempDir Path root) throws Exception {
+        assertThat(launch(root, "0::/", "memory.max", "max", "-XX:+CreateCoredumpOnCrash -XX:ErrorFile=/private/log"))
+                .containsSubsequence("-XX:ErrorFile=/dev/null", "-XX:ErrorFile=/private/log")
+                .doesNotContain("-XX:-CreateCoredumpOnCrash");
+        assertThat(root.resolve("proc/self/coredump_filter")).doesNotExist();
     }
 
     private static int number(String options, String name) {
@@ -138,7 +141,7 @@ class LauncherLimitsTest {
                 "runtime/release",
                 "JAVA_VERSION=\"25\"",
                 "runtime/bin/java",
-                "#!/bin/sh\necho \"$@\"",
+                "#!/bin/sh\necho \"$@\"\necho core limit $(ulimit -H -c)",
                 "proc/meminfo",
                 "MemTotal: 16000000 kB",
                 "proc/self/cgroup",
