@@ -28,6 +28,7 @@ final class BackupLoop implements AutoCloseable {
     private volatile Poller poller = Poller.NONE;
     private volatile boolean closed;
     private volatile String lastError = "";
+    private volatile String held = "";
     private long pauseMillis;
 
     BackupLoop(String name, Step step) {
@@ -61,13 +62,27 @@ final class BackupLoop implements AutoCloseable {
         return lastError;
     }
 
+    /** Returns why the last step had to wait, or an empty string. */
+    String held() {
+        return held;
+    }
+
     long failures() {
         return failures.get();
     }
 
-    private long attempt() throws InterruptedException {
+    long attempt() throws InterruptedException {
         try {
             step.run();
+            held = "";
+            lastError = "";
+            pauseMillis = PAUSE_MILLIS;
+        } catch (PlaintextHold.HeldException e) {
+            String reason = String.valueOf(e.getMessage());
+            if (!reason.equals(held)) {
+                LOG.info("backup: {} waits: {}", name, reason);
+            }
+            held = reason;
             lastError = "";
             pauseMillis = PAUSE_MILLIS;
         } catch (IOException | RuntimeException | OutOfMemoryError e) {
@@ -77,6 +92,7 @@ final class BackupLoop implements AutoCloseable {
             if (!closed && !error.equals(lastError)) {
                 LOG.error("backup: {} failed, retrying: {}", name, e.toString());
             }
+            held = "";
             lastError = error;
             pauseMillis = Math.min(Math.max(2 * pauseMillis, BACKOFF_MIN_MILLIS), BACKOFF_MAX_MILLIS);
         }

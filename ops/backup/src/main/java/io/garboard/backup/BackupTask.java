@@ -24,6 +24,11 @@ import java.util.function.LongSupplier;
  */
 public final class BackupTask implements AutoCloseable {
 
+    /** The next step while backups are {@link #held}. */
+    public static final String HOLD_ADVICE =
+            "Backups go on once every member has the same encryption config, and the stored"
+                    + " values are encrypted: see garboard keyring status. With a keyService in the backup file, they never wait.";
+
     private final SavedMember member;
     private final BackupStore store;
     private final ChangeSpool spool;
@@ -49,9 +54,17 @@ public final class BackupTask implements AutoCloseable {
             BackupStore store,
             BackupConfig config,
             TestRestore.Restorer restorer,
+            PendingEncryption encryption,
             InstantSource clock)
             throws IOException {
-        this(member, store, config, restorer, clock, new SecureRandom()::nextLong);
+        this(
+                member,
+                store,
+                config,
+                restorer,
+                store instanceof EncryptedStore ? PlaintextHold.NONE : new PlaintextHold(encryption),
+                clock,
+                new SecureRandom()::nextLong);
     }
 
     BackupTask(
@@ -59,6 +72,7 @@ public final class BackupTask implements AutoCloseable {
             BackupStore store,
             BackupConfig config,
             TestRestore.Restorer restorer,
+            PlaintextHold hold,
             InstantSource clock,
             LongSupplier timelineIds)
             throws IOException {
@@ -67,11 +81,11 @@ public final class BackupTask implements AutoCloseable {
         this.member = member;
         this.clock = clock;
         spool = new ChangeSpool(member.changes(), (long) config.waitingMib() << 20);
-        capture = new ChangeCapture(member, spool, config.changesEvery(), clock);
+        capture = new ChangeCapture(member, spool, config.changesEvery(), hold, clock);
         upload = new ChangeUpload(spool, store);
         timelines = new TimelineKeeper(member, spool, store, config, clock, timelineIds);
         expiry = new Expiry(member, store, config, clock, timelines);
-        fulls = new FullBackup(member, spool, store, config, clock, timelines, expiry);
+        fulls = new FullBackup(member, spool, store, config, clock, timelines, expiry, hold);
         tests = new TestRestore(member, spool, fulls, store, config, restorer, clock);
         keys = new KeyCheck(spool, store, config.testEvery(), restorer, clock);
         probe = new StoreProbe(spool, store, config.changesEvery(), clock);
@@ -216,6 +230,24 @@ public final class BackupTask implements AutoCloseable {
                 .filter(error -> !error.isEmpty())
                 .findFirst()
                 .orElse("");
+    }
+
+    /** Returns why backups wait for the cluster's encryption; empty if they do not. Thread-safe. */
+    public String held() {
+        return loops.stream()
+                .map(BackupLoop::held)
+                .filter(reason -> !reason.isEmpty())
+                .findFirst()
+                .orElse("");
+    }
+
+    /**
+     * Whether the store has a backup of this cluster that has passed a self-test or, with self-tests off, a full
+     * backup. Lists the store, so any member can tell. Thread-safe.
+     */
+    public boolean hasProvenBackup() throws IOException, InterruptedException {
+        // Without marks, the listed lineage could be that of an earlier cluster with the same id.
+        return member.service().canMark() && lineage().isProven(config);
     }
 
     /** Returns how many times a backup step has failed and had to be retried. Thread-safe. */

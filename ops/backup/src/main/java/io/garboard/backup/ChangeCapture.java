@@ -26,14 +26,16 @@ final class ChangeCapture {
     private final SavedMember member;
     private final ChangeSpool spool;
     private final Duration every;
+    private final PlaintextHold hold;
     private final InstantSource clock;
     private final Interval interval = new Interval();
     private final AtomicLong requestedRevision = new AtomicLong();
 
-    ChangeCapture(SavedMember member, ChangeSpool spool, Duration every, InstantSource clock) {
+    ChangeCapture(SavedMember member, ChangeSpool spool, Duration every, PlaintextHold hold, InstantSource clock) {
         this.member = member;
         this.spool = spool;
         this.every = every;
+        this.hold = hold;
         this.clock = clock;
     }
 
@@ -51,6 +53,7 @@ final class ChangeCapture {
                         && requestedRevision.get() <= from.file().revision())) {
             return;
         }
+        hold.beforeCapture(from.file().revision());
         // Do a linearizable read first, so that the captured state includes every write acknowledged by now.
         var unused = member.revision();
         for (; from != null; from = spool.position()) {
@@ -73,6 +76,7 @@ final class ChangeCapture {
     }
 
     private void write(Position from, MemberState state, Instant now) throws IOException, InterruptedException {
+        hold.afterCapture(state.info().encryption(), from.file().revision());
         BackupFile file = from.timeline().file(clock.instant(), state, from.file());
         Path path = spool.directory().resolve(file.name());
         boolean done = false;

@@ -5,10 +5,12 @@ import com.google.protobuf.ByteString;
 import io.garboard.encryption.member.RestoredEncryption;
 import io.garboard.spi.backup.BackupStore;
 import java.io.IOException;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -21,6 +23,8 @@ final class FullBackup {
 
     private static final Logger LOG = LoggerFactory.getLogger(FullBackup.class);
     private static final String OTHER_MEMBER = "another member takes the backups: use its endpoint";
+    /** How long a requested backup waits for encryption to finish. That is enough for a new or small cluster. */
+    private static final Duration REQUEST_HOLD_MAX = Duration.ofSeconds(20);
 
     private final SavedMember member;
     private final ChangeSpool spool;
@@ -29,6 +33,9 @@ final class FullBackup {
     private final InstantSource clock;
     private final TimelineKeeper keeper;
     private final Expiry expiry;
+    private final PlaintextHold hold;
+    /** Since when a request has been held; null if none is. */
+    private @Nullable Instant heldSince;
     /** An uploaded full backup, and the key encryption keys that its values need. */
     record Saved(BackupFile file, List<String> neededKeys) {}
 
@@ -42,7 +49,9 @@ final class FullBackup {
             BackupConfig config,
             InstantSource clock,
             TimelineKeeper keeper,
-            Expiry expiry) {
+            Expiry expiry,
+            PlaintextHold hold) {
+        this.hold = hold;
         this.expiry = expiry;
         this.keeper = keeper;
         this.member = member;
@@ -71,6 +80,8 @@ final class FullBackup {
             return;
         }
         List<CompletableFuture<BackupFile>> asked = takeRequests();
+        Instant waitingSince = Objects.requireNonNullElse(heldSince, clock.instant());
+        heldSince = null;
         if (asked.isEmpty() && keeper.awaitsMarks()) {
             return;
         }
@@ -82,6 +93,7 @@ final class FullBackup {
                         && !timeline.saved().isOutgrown(store)) {
                     return;
                 }
+                hold.beforeCapture(0);
                 // The audit also checks that the store is reachable, before the member scans all of its data.
                 keeper.audit(timeline);
                 if (timeline.hasEnded()) {
@@ -100,6 +112,15 @@ final class FullBackup {
             BackupFile saved = save(timeline);
             asked.forEach(request -> request.complete(saved));
             expiry.afterFull(saved, scheduled);
+        } catch (PlaintextHold.HeldException e) {
+            if (!asked.isEmpty()
+                    && Duration.between(waitingSince, clock.instant()).abs().compareTo(REQUEST_HOLD_MAX) < 0) {
+                heldSince = waitingSince;
+                requests.addAll(asked);
+            } else {
+                fail(asked, new IOException("no backup was taken: " + e.getMessage() + ". " + BackupTask.HOLD_ADVICE));
+            }
+            throw e;
         } catch (IOException | InterruptedException | RuntimeException | Error e) {
             fail(asked, e);
             throw e;
@@ -148,6 +169,7 @@ final class FullBackup {
         EncryptedStore.expireKey(store);
         var unused = member.revision();
         try (MemberState state = MemberState.after(member.service(), 0)) {
+            hold.afterCapture(state.info().encryption(), 0);
             BackupFile file = timeline.file(clock.instant(), state, null);
             if (!timeline.mark(file, ByteString.EMPTY)) {
                 throw new IOException(OTHER_MEMBER);

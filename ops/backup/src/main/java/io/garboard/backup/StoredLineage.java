@@ -75,6 +75,13 @@ public record StoredLineage(String timeline, List<BackupFile> files, List<Proof>
                 .findFirst();
     }
 
+    /** Whether a stored chain has passed a self-test or, if the configuration has those off, exists. */
+    boolean isProven(BackupConfig config) {
+        return config.testEvery().isZero()
+                ? !newestChain().isEmpty()
+                : newestProof().isPresent();
+    }
+
     /** The files that a self-test restored; empty if some are gone. */
     List<BackupFile> chainOf(Proof proof) {
         return only(file -> !file.isFull() || proof.isOf(file)).chainTo(proof.revision());

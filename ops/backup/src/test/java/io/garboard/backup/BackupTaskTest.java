@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
+import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
@@ -59,7 +60,9 @@ class BackupTaskTest {
                 store,
                 CONFIG,
                 restorer,
-                () -> now);
+                PlaintextHold.NONE,
+                () -> now,
+                new SecureRandom()::nextLong);
     }
 
     private Path newHistory() {

@@ -45,6 +45,7 @@ class BackupYearTest {
                 store,
                 config,
                 new LineRestorer(store),
+                PlaintextHold.NONE,
                 () -> now,
                 random::nextLong);
     }

@@ -28,6 +28,7 @@ class ChainCheckTest {
                 run.store,
                 run.config,
                 new LineRestorer(run.store),
+                PlaintextHold.NONE,
                 () -> run.now,
                 () -> timeline)) {
             task.fulls.step();

@@ -28,7 +28,7 @@ class ChangeSpoolTest {
         this.directory = directory;
         SavedMember saved = new SavedMember(member, 7, directory.resolve("none"), directory);
         spool = new ChangeSpool(directory, 1L << 30, freeBytes::get);
-        capture = new ChangeCapture(saved, spool, Duration.ofSeconds(1), () -> now);
+        capture = new ChangeCapture(saved, spool, Duration.ofSeconds(1), PlaintextHold.NONE, () -> now);
         Timeline timeline = new Timeline("u" + "0".repeat(16), new BackupFile.LineageLabel(7, now), saved);
         member.reach(1, "a");
         spool.begin(

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.garboard.backup.BackupFile.LineageLabel;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -55,7 +56,9 @@ class ClockJumpTest {
                 store,
                 CONFIG,
                 new LineRestorer(store),
-                () -> now.plus(error));
+                PlaintextHold.NONE,
+                () -> now.plus(error),
+                new SecureRandom()::nextLong);
     }
 
     /** Saves one more revision. */

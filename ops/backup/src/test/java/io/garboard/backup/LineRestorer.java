@@ -2,6 +2,7 @@ package io.garboard.backup;
 
 import com.google.protobuf.ByteString;
 import io.garboard.core.command.EncryptionState;
+import io.garboard.spi.backup.BackupStore;
 import java.io.IOException;
 import java.util.Optional;
 
@@ -11,11 +12,11 @@ final class LineRestorer implements TestRestore.Restorer {
     private static final ByteString KEYRING =
             EncryptionState.newBuilder().setVersion(1).build().toByteString();
 
-    private final MemoryStore store;
+    private final BackupStore store;
     /** Whether the key is gone that every backup needs. */
     boolean keyIsGone;
 
-    LineRestorer(MemoryStore store) {
+    LineRestorer(BackupStore store) {
         this.store = store;
     }
 

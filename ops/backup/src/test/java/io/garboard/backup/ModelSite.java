@@ -70,6 +70,7 @@ final class ModelSite implements TestRestore.Restorer {
                     run.store,
                     run.config,
                     this,
+                    PlaintextHold.NONE,
                     () -> run.now,
                     run.random::nextLong);
             tasks.put(member, task);

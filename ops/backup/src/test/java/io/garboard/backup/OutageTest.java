@@ -74,7 +74,9 @@ class OutageTest implements TestRestore.Restorer {
                 open(),
                 CONFIG,
                 this,
-                () -> run.now);
+                PlaintextHold.NONE,
+                () -> run.now,
+                new SecureRandom()::nextLong);
         for (int chain = 0; chain < 2; chain++) {
             write();
             var unused = task.fulls.request();

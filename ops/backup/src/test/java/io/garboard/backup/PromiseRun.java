@@ -175,6 +175,7 @@ final class PromiseRun {
                     opened,
                     settings().config(),
                     new Restorer(opened),
+                    PlaintextHold.NONE,
                     () -> now,
                     random::nextLong));
         }

@@ -17,6 +17,7 @@ final class SteppedWriter {
     SplittableRandom ids = new SplittableRandom(1);
     BackupStore store;
     BackupTask task;
+    PlaintextHold hold = PlaintextHold.NONE;
 
     private final Path directory;
     private final BackupConfig config;
@@ -25,8 +26,9 @@ final class SteppedWriter {
     SteppedWriter(Path directory, BackupStore store, String... settings) throws IOException {
         this.directory = directory;
         this.store = store;
+        String lines = String.join("\n", settings);
         this.config = BackupConfig.parse(
-                "store: {type: directory}\ntest: never\nchanges: 1s\n" + String.join("\n", settings),
+                "store: {type: directory}\nchanges: 1s\n" + (lines.contains("test:") ? "" : "test: never\n") + lines,
                 "backup.yaml",
                 new BackupProviders(List.of(new DirectoryStoreProvider()), new KeyServiceCatalog(List.of())));
         restart();
@@ -37,7 +39,8 @@ final class SteppedWriter {
                 new SavedMember(member, 7, directory.resolve("none"), directory.resolve("changes")),
                 store,
                 config,
-                new LineRestorer(new MemoryStore()),
+                new LineRestorer(store),
+                hold,
                 () -> now,
                 ids::nextLong);
     }

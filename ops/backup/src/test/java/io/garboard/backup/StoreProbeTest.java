@@ -75,7 +75,9 @@ class StoreProbeTest {
                 store,
                 CONFIG,
                 restorer,
-                () -> now);
+                PlaintextHold.NONE,
+                () -> now,
+                new SecureRandom()::nextLong);
     }
 
     private void run(int intervals, boolean writes) throws Exception {

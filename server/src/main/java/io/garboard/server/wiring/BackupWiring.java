@@ -3,6 +3,7 @@ package io.garboard.server.wiring;
 import io.garboard.backup.BackupConfig;
 import io.garboard.backup.BackupProviders;
 import io.garboard.backup.BackupTask;
+import io.garboard.backup.PendingEncryption;
 import io.garboard.backup.SavedMember;
 import io.garboard.core.datadir.BackendOpener;
 import io.garboard.core.datadir.Name;
@@ -109,6 +110,7 @@ final class BackupWiring implements AutoCloseable {
                 store,
                 backup,
                 new TestRestoration(config, data, backends, store, encryption),
+                new PendingEncryption(member.encryption(), () -> false),
                 InstantSource.system());
         register(prepared, metrics);
         if (!backup.testEvery().isZero()) {

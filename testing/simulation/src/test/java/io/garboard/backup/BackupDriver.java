@@ -35,7 +35,7 @@ public final class BackupDriver {
                 new Retention(day, day, day, day),
                 64,
                 "");
-        task = new BackupTask(member, store, config, null, clock, timelineIds);
+        task = new BackupTask(member, store, config, null, PlaintextHold.NONE, clock, timelineIds);
         task.timelines.setWriteCondition(mayWrite);
     }
 

@@ -23,6 +23,10 @@ public record BackupStoreCheck(BackupTask task, boolean selfManaged, Supplier<St
         if (!error.isEmpty()) {
             found.accept(ProblemCode.BACKUP_FAILING.of("Backups fail at " + error));
         }
+        String held = task.held();
+        if (error.isEmpty() && !held.isEmpty()) {
+            found.accept(ProblemCode.BACKUP_FAILING.of("Backups wait: " + held).withNextStep(BackupTask.HOLD_ADVICE));
+        }
         String rival = task.liveRival();
         if (!rival.isEmpty()) {
             found.accept(ProblemCode.CLUSTER_SPLIT
