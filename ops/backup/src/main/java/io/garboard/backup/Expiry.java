@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -102,7 +103,37 @@ final class Expiry {
 
     private void delete(Catalog catalog, String timeline, Instant now, Duration extension) throws IOException {
         interval.begin(clock.instant());
-        List<String> expired = config.retention().plus(extension).expired(catalog, timeline, now, new Fallbacks(store));
+        try {
+            deleteUnencrypted(catalog, timeline, now, extension);
+        } finally {
+            // A file of one kind that cannot be deleted must not keep the other kind.
+            delete(
+                    store,
+                    catalog,
+                    config.retention().plus(extension).expired(catalog, timeline, now, new Fallbacks(store)));
+        }
+    }
+
+    /** Applies retention to the backups from before the key service, once the encrypted ones have proved good. */
+    private void deleteUnencrypted(Catalog encrypted, String timeline, Instant now, Duration extension)
+            throws IOException {
+        if (!(store instanceof EncryptedStore)
+                || encrypted.hidden().files().isEmpty()
+                || !encrypted.lineage(timeline).isProven(config)) {
+            return;
+        }
+        BackupStore plain = EncryptedStore.underlying(store);
+        UnencryptedBackups backups = new UnencryptedBackups(Catalog.outline(plain), encrypted);
+        Catalog all = backups.all();
+        Set<BackupFile> unencrypted = Set.copyOf(backups.plain().files());
+        Fallbacks fallbacks = new Fallbacks(file -> unencrypted.contains(file) ? plain : store);
+        List<String> expired = config.retention()
+                .plus(Collections.max(List.of(extension, jumps(all, timeline, now))))
+                .expired(all, timeline, now, fallbacks);
+        delete(plain, backups.plain(), backups.select(expired, timeline));
+    }
+
+    private static void delete(BackupStore store, Catalog catalog, List<String> expired) throws IOException {
         Map<String, BackupFile> spans = catalog.files().stream()
                 .filter(BackupFile::isSpan)
                 .collect(Collectors.toMap(BackupFile::name, span -> span));
@@ -117,7 +148,7 @@ final class Expiry {
             for (String name : span == null
                     ? List.of(entry)
                     : Outline.list(store, span).stream().map(BackupFile::name).toList()) {
-                deleted += tryDelete(name, refusals) ? 1 : 0;
+                deleted += tryDelete(store, name, refusals) ? 1 : 0;
             }
         }
         if (deleted > 0) {
@@ -129,7 +160,7 @@ final class Expiry {
     }
 
     /** Deletes a file. A refusal is only recorded while the store still lists, since it may concern just that file. */
-    private boolean tryDelete(String name, List<IOException> refusals) throws IOException {
+    private static boolean tryDelete(BackupStore store, String name, List<IOException> refusals) throws IOException {
         try {
             store.delete(name);
             return true;

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -32,12 +33,17 @@ final class Fallbacks implements Retention.Reliance {
         UNKNOWN
     }
 
-    private final BackupStore store;
+    private final Function<BackupFile, BackupStore> stores;
     private final Map<BackupFile, State> states = new HashMap<>();
     private int outages;
 
     Fallbacks(BackupStore store) {
-        this.store = store;
+        this(file -> store);
+    }
+
+    /** @param stores gives the store that has a file */
+    Fallbacks(Function<BackupFile, BackupStore> stores) {
+        this.stores = stores;
     }
 
     /** Returns the first intact candidate, and a few before it that an outage keeps from being read. */
@@ -60,6 +66,7 @@ final class Fallbacks implements Retention.Reliance {
         if (outages >= OUTAGES_MAX) {
             return State.UNKNOWN;
         }
+        BackupStore store = stores.apply(full);
         if (store instanceof EncryptedStore encrypted) {
             encrypted.forgetReadingKey();
         }

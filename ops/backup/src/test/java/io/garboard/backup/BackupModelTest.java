@@ -51,6 +51,7 @@ class BackupModelTest {
                 "replaced lineages",
                 "newer files left out",
                 "expiries",
+                "unencrypted expiries",
                 "trimmed keys",
                 "gaps");
     }

@@ -24,6 +24,7 @@ record PromiseChecks(PromiseRun run) {
     static final String RETENTION = "promise 2: what retention promises can be restored";
     private static final String GAPS = "promise 3: a gap has a cause, and is counted";
     private static final String RECOVERY = "promise 4: a working store gets backups, and keeps others' files";
+    private static final Duration FOR_EVER = Duration.ofDays(10_000);
 
     /** A finished restore: its data, and everything that the command warns of. */
     record Restored(RestorePlan plan, List<String> lines, List<String> warnings) {}
@@ -102,17 +103,30 @@ record PromiseChecks(PromiseRun run) {
         if (!Set.copyOf(after).containsAll(before)) {
             run.count("expiries");
             for (PromiseLineage lineage : run.lineages) {
-                Set<String> lost = promised(lineage, before, Duration.ZERO);
-                lost.removeAll(promised(lineage, after, Duration.ofDays(10_000)));
-                assertThat(lost).as(RETENTION).isEmpty();
+                Set<String> kept = promised(lineage, run.readable(run.settings(), after), FOR_EVER);
+                assertThat(kept)
+                        .as(RETENTION)
+                        .containsAll(promised(lineage, run.readable(run.settings(), before), Duration.ZERO));
+                // Backups from before a key service keep their promises too, or leave them to encrypted ones.
+                kept.addAll(promised(lineage, unencrypted(after), FOR_EVER));
+                assertThat(kept).as(RETENTION).containsAll(promised(lineage, unencrypted(before), Duration.ZERO));
+            }
+            if (run.settings().encrypts()
+                    && unencrypted(after).size() < unencrypted(before).size()) {
+                run.count("unencrypted expiries");
             }
         }
     }
 
-    private Set<String> promised(PromiseLineage lineage, List<Saved> files, Duration longer) {
+    private List<Saved> unencrypted(List<Saved> files) {
+        return files.stream()
+                .filter(saved -> saved.keyId().isEmpty() && !run.store.damaged.contains(saved.name()))
+                .toList();
+    }
+
+    private Set<String> promised(PromiseLineage lineage, List<Saved> good, Duration longer) {
         Retention keep = run.settings().config().retention();
         Instant now = run.now.minus(longer);
-        List<Saved> good = run.readable(run.settings(), files);
         Set<String> promised = new TreeSet<>();
         for (long revision : lineage.restorable(good)) {
             PromiseLineage.Write write = lineage.writes.get(revision);
