@@ -189,6 +189,22 @@ public record DataDir(Disk disk, Path root, Path wal) {
         return suffixes(Name.BEFORE_IMPORT).stream()
                 .sorted(Comparator.comparingInt(DataDir::importNumber))
                 .map(suffix -> root.resolve(Name.BEFORE_IMPORT.text() + suffix))
+                .filter(copy -> !copy.equals(path(Name.BEFORE_IMPORT_DELETING))
+                        && !copy.equals(path(Name.BEFORE_IMPORT_DELETED)))
+                .toList();
+    }
+
+    /**
+     * Returns the {@link #etcdCopies} that the member's data makes dispensable. There are none if it was not imported
+     * itself, as after a restore: they may then have writes that it lacks. A copy that an operator has renamed is theirs.
+     */
+    public List<Path> dispensableEtcdCopies() throws IOException {
+        if (!has(Name.IMPORTED)) {
+            return List.of();
+        }
+        return suffixes(Name.BEFORE_IMPORT).stream()
+                .filter(suffix -> importNumber(suffix) > 0)
+                .map(suffix -> root.resolve(Name.BEFORE_IMPORT.text() + suffix))
                 .toList();
     }
 

@@ -14,6 +14,9 @@ public enum Name {
     UNFINISHED(null, "member.unfinished"),
     IMPORTING(null, "member.importing"),
     BEFORE_IMPORT(null, "etcd-before-import"),
+    // These begin like BEFORE_IMPORT, so that every release refuses an empty start beside them.
+    BEFORE_IMPORT_DELETING(null, "etcd-before-import.deleting"),
+    BEFORE_IMPORT_DELETED(null, "etcd-before-import.deleted"),
 
     LOCK(MEMBER, "LOCK"),
     NEW_HISTORY(MEMBER, "NEW-HISTORY"),

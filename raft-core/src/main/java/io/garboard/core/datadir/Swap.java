@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
  * {@link #finish}.
  *
  * <p>Old data is deleted only if the new data is durable and contains all of it: after a backend conversion, a snapshot
- * of the same log, or a completed repair. All other old data becomes a {@link KeptCopy}.
+ * of the same log, a completed repair, or an import that has been encrypted. All other old data becomes a {@link KeptCopy}.
  *
  * <p>Backends must be closed while they are moved.
  */
@@ -112,6 +112,29 @@ public record Swap(DataDir dir) {
 
     private void finishImport() throws IOException {
         move(dir.path(Name.IMPORTING), dir.has(Name.MEMBER) ? dir.nextEtcdCopy() : dir.path(Name.MEMBER));
+    }
+
+    /**
+     * Deletes the dispensable copies of etcd's files. A marker takes their place first, so that a lost member is never
+     * taken for a new one. Each is then renamed, so that a partly deleted one never looks like etcd's data.
+     */
+    public void deleteEtcdCopies() throws IOException {
+        finishDeletingEtcdCopy();
+        for (Path copy : dir.dispensableEtcdCopies()) {
+            dir.add(Name.BEFORE_IMPORT_DELETED);
+            move(copy, dir.path(Name.BEFORE_IMPORT_DELETING));
+            finishDeletingEtcdCopy();
+        }
+    }
+
+    /** Completes such a deletion if one has begun. The member may be running. */
+    public void finishDeletingEtcdCopy() throws IOException {
+        if (dir.has(Name.BEFORE_IMPORT_DELETING)) {
+            // Make the rename durable first: the process that made it may have died before the fsync.
+            dir.disk().fsyncDirectory(dir.root());
+            dir.disk().deleteTree(dir.path(Name.BEFORE_IMPORT_DELETING));
+            dir.disk().fsyncDirectory(dir.root());
+        }
     }
 
     /** Replaces the backend with its verified conversion to another backend type, and deletes the original. */

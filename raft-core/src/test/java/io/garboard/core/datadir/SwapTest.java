@@ -90,6 +90,29 @@ class SwapTest {
         return death != null;
     }
 
+    @Test
+    void etcdsFilesAreWholeOrGoneAndLeaveATrace() throws Exception {
+        boolean died = true;
+        for (int changes = 0; died; changes++) {
+            begin("run" + changes, false);
+            dir.add(Name.IMPORTED);
+            List<String> files = List.of("snap/db", "wal/" + SEGMENT);
+            for (String file : files) {
+                write(dir.path(Name.BEFORE_IMPORT).resolve(file), "etcd's");
+            }
+
+            died = dies(changes, swap::deleteEtcdCopies);
+
+            assertThat(dir.etcdCopies())
+                    .allMatch(copy -> files.stream().map(copy::resolve).allMatch(Files::exists));
+            assertThat(dir.suffixes(Name.BEFORE_IMPORT))
+                    .as("what earlier releases refuse an empty start by")
+                    .isNotEmpty();
+            swap.deleteEtcdCopies();
+            assertThat(dir.root().toFile().list()).containsOnly("member", Name.BEFORE_IMPORT_DELETED.text());
+        }
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void dataThatIsSetAsideIsNeverOverwritten(boolean ownWal) throws Exception {

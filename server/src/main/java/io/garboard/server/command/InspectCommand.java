@@ -134,12 +134,14 @@ final class InspectCommand implements Callable<Integer> {
                     .put("revision", content.revision() > 0 ? content.revision() : null);
             output.line("  " + content.describe());
         }
+        List<Path> dispensable = state.dir().dispensableEtcdCopies();
         for (Path copy : state.etcdCopies()) {
             add(
                     copies,
                     List.of(copy),
                     false,
-                    copy + " has etcd's files from before the import, and is kept until you delete it");
+                    copy + " has etcd's files from before the import, and is kept until you delete it"
+                            + (dispensable.contains(copy) ? ", or until encryption has finished" : ""));
         }
         String next = describe(step, state);
         if (selfManaged && !state.dir().markers().switches().isEmpty()) {

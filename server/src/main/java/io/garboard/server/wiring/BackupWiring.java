@@ -8,6 +8,8 @@ import io.garboard.backup.SavedMember;
 import io.garboard.core.datadir.BackendOpener;
 import io.garboard.core.datadir.Name;
 import io.garboard.core.member.RaftMember;
+import io.garboard.core.task.MemberThreads;
+import io.garboard.core.task.Poller;
 import io.garboard.health.Problem;
 import io.garboard.lifecycle.health.BackupStoreCheck;
 import io.garboard.proxy.metrics.MetricsRegistry;
@@ -32,7 +34,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Holds the backup configuration, the backup store and the backup task. Close it before the member. */
+/**
+ * Holds the backup configuration, the backup store and the backup task, and ends the copy that an import has kept.
+ * Close it before the member.
+ */
 final class BackupWiring implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(BackupWiring.class);
@@ -40,6 +45,7 @@ final class BackupWiring implements AutoCloseable {
     private final @Nullable BackupConfig backup;
     private final @Nullable BackupStore store;
     private volatile @Nullable BackupTask task;
+    private volatile Poller etcdCopies = Poller.NONE;
 
     private BackupWiring(@Nullable BackupConfig backup, @Nullable BackupStore store) {
         this.backup = backup;
@@ -102,6 +108,12 @@ final class BackupWiring implements AutoCloseable {
             EncryptionWiring encryption,
             MetricsRegistry metrics)
             throws IOException {
+        PendingEncryption pending = new PendingEncryption(member.encryption(), () -> false);
+        if (!data.dir().etcdCopies().isEmpty() || data.dir().has(Name.BEFORE_IMPORT_DELETING)) {
+            etcdCopies = MemberThreads.system()
+                    .pollInBackground(
+                            "etcd-copies", new EtcdCopiesExpiry(data.dir(), pending::hasFinished, this::isBackedUp));
+        }
         if (backup == null || store == null) {
             return;
         }
@@ -110,7 +122,7 @@ final class BackupWiring implements AutoCloseable {
                 store,
                 backup,
                 new TestRestoration(config, data, backends, store, encryption),
-                new PendingEncryption(member.encryption(), () -> false),
+                pending,
                 InstantSource.system());
         register(prepared, metrics);
         if (!backup.testEvery().isZero()) {
@@ -118,6 +130,11 @@ final class BackupWiring implements AutoCloseable {
         }
         task = prepared;
         member.saveBeforeCompactions(prepared::save);
+    }
+
+    private boolean isBackedUp() throws IOException, InterruptedException {
+        BackupTask prepared = task;
+        return backup == null || (prepared != null && prepared.hasProvenBackup());
     }
 
     /** Starts the prepared task. An unavailable backup store does not fail the start. */
@@ -231,6 +248,7 @@ final class BackupWiring implements AutoCloseable {
 
     @Override
     public void close() {
+        etcdCopies.close();
         try {
             BackupTask running = task;
             if (running != null) {

@@ -66,12 +66,6 @@ public final class KeptCopiesMonitor implements AutoCloseable {
             keepsOutrunWal = dir.markers().keepsOutrunWal();
             bytes = sizeBytes(
                     found.stream().flatMap(copy -> copy.directories().stream()).toList());
-            for (Path kept : reminds ? dir.etcdCopies() : List.<Path>of()) {
-                LOG.warn(
-                        "etcd's files are kept in {}. They are not encrypted or updated, and kubeadm upgrade copies them to"
-                                + " /etc/kubernetes/tmp: delete them once you have a backup",
-                        kept);
-            }
         } catch (IOException | UncheckedIOException | DirectoryIteratorException e) {
             LOG.debug("cannot list the kept copies, which may be being deleted: {}", e.toString());
         }

@@ -34,6 +34,7 @@ import org.jspecify.annotations.Nullable;
  * @param obsolete whether the member was removed, or its cluster replaced
  * @param forcedBy hashes that identify the member, if its last start had {@code --force-new-cluster}; else empty
  * @param decisions the recorded outcomes of the restore and continue-from settings
+ * @param etcdCopiesDeleted whether the files that an import had kept of etcd have been deleted
  */
 public record DirState(
         DataDir dir,
@@ -53,7 +54,8 @@ public record DirState(
         List<String> forcedBy,
         List<String> decisions,
         List<KeptCopy> copies,
-        List<Path> etcdCopies) {
+        List<Path> etcdCopies,
+        boolean etcdCopiesDeleted) {
 
     private static final int BACKEND_BYTES_MAX = 128;
 
@@ -111,7 +113,8 @@ public record DirState(
                 dir.markers().wal().forcedBy(),
                 dir.markers().decisions(),
                 copies,
-                dir.etcdCopies());
+                dir.etcdCopies(),
+                dir.has(Name.BEFORE_IMPORT_DELETED));
     }
 
     /** Whether the directory has Garboard's files, even if it also has etcd's. */

@@ -144,18 +144,26 @@ public record StartPolicy(DirState state, @Nullable Finding finding, StartFlags 
                 refuse("a restore into " + dir.root()
                         + " is running or was interrupted: let it finish, or run it again."
                         + " To start with no data instead, delete " + dir.path(Name.UNFINISHED));
-            // An import that was undone halfway must not look like a new cluster.
-            case NOTHING ->
-                state.etcdCopies().isEmpty() || flags.joinsExisting()
-                        ? null
-                        : refuse(
-                                dir.root() + " has etcd's files from before an import, but no member: restore a backup,"
-                                        + " or rename "
-                                        + state.etcdCopies()
-                                                .get(state.etcdCopies().size() - 1)
-                                        + " to member and lose all writes since the import. To start empty, move those files away");
+            case NOTHING -> flags.joinsExisting() ? null : refuseAfterImport();
             default -> null;
         };
+    }
+
+    /** An import that was undone halfway must not look like a new cluster. */
+    private @Nullable Step refuseAfterImport() {
+        DataDir dir = state.dir();
+        if (!state.etcdCopies().isEmpty()) {
+            return refuse(
+                    dir.root() + " has etcd's files from before an import, but no member: restore a backup, or rename "
+                            + state.etcdCopies().get(state.etcdCopies().size() - 1)
+                            + " to member and lose all writes since the import. To start empty, move every etcd-before-import* away");
+        }
+        return state.etcdCopiesDeleted()
+                ? refuse(dir.root()
+                        + " had an imported member, which is gone: put it back, or restore a backup. etcd's files"
+                        + " were deleted after encryption. To start empty, delete "
+                        + dir.path(Name.BEFORE_IMPORT_DELETED))
+                : null;
     }
 
     /** Returns {@code run} if the local data is fit to start on, and otherwise a repair, a wait or a refusal. */

@@ -72,6 +72,7 @@ class StartPolicyTest {
             ../member.unfinished/x                                    |              | Refuse
             ../member.importing/x LOCK                                |              | Refuse
             ../etcd-before-import/x                                   |              | Refuse
+            ../etcd-before-import.deleted                             |              | Refuse
             """)
     void decidesWithoutWriting(String files, String flags, String expected) throws Exception {
         FaultDisk disk = new FaultDisk();

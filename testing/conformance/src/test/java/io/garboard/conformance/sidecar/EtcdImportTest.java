@@ -7,15 +7,23 @@ import static io.garboard.conformance.sidecar.MemberState.start;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
+import io.garboard.conformance.encryption.Secrets;
+import io.garboard.conformance.harness.Await;
 import io.garboard.conformance.harness.ClusterProcesses;
+import io.garboard.conformance.harness.EncryptionFiles;
 import io.garboard.conformance.harness.Etcdctl;
 import io.garboard.conformance.harness.ServerProcess;
 import io.garboard.conformance.harness.Tool;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
+import java.util.zip.GZIPInputStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -122,6 +130,47 @@ class EtcdImportTest {
 
     private static int run(String... command) throws Exception {
         return new ProcessBuilder(command).start().waitFor();
+    }
+
+    @Test
+    void anImportWithEncryptionLeavesNoSecretInClear(@TempDir Path directory) throws Exception {
+        EncryptionFiles keys = new EncryptionFiles(directory);
+        keys.configure(List.of());
+        Path store = Files.createDirectory(directory.resolve("store"));
+        Path backups =
+                Files.writeString(directory.resolve("backup.yaml"), "store: {type: directory, path: " + store + "}");
+        try (ClusterProcesses cluster = ClusterProcesses.launch(ETCD, 3)) {
+            cluster.etcdctl().insist("put", "/registry/secrets/shop/db", Secrets.NEEDLE);
+            cluster.members().forEach(ServerProcess::kill);
+            for (ServerProcess member : cluster.members()) {
+                member.become(GARBOARD_LMDB);
+                member.startWithoutWaiting(keys.flag(), "--backup-config=" + backups);
+            }
+            for (ServerProcess member : cluster.members()) {
+                Await.until(
+                        Duration.ofMinutes(3),
+                        member::logTail,
+                        () -> member.log().contains("deleted etcd's files")
+                                && Secrets.filesWithNeedle(member.dataDirectory())
+                                        .isEmpty());
+            }
+            assertThat(store).isDirectoryContaining("glob:**_proven-from-*").isDirectoryContaining("glob:**.gz");
+            try (DirectoryStream<Path> files = Files.newDirectoryStream(store, "[0-9]*.gz")) {
+                for (Path file : files) {
+                    try (InputStream in = new GZIPInputStream(Files.newInputStream(file))) {
+                        assertThat(new String(in.readAllBytes(), StandardCharsets.ISO_8859_1).contains(Secrets.NEEDLE))
+                                .as(file.toString())
+                                .isFalse();
+                    }
+                }
+            }
+
+            ServerProcess lost = cluster.members().get(0);
+            lost.kill();
+            Files.move(
+                    lost.dataDirectory().resolve("member"), lost.dataDirectory().resolve("elsewhere"));
+            assertThat(refusal(lost, GARBOARD_LMDB)).contains("had an imported member");
+        }
     }
 
     @Test

@@ -1,0 +1,70 @@
+package io.garboard.server.wiring;
+
+import io.garboard.config.ErrorText;
+import io.garboard.core.datadir.DataDir;
+import io.garboard.core.datadir.Swap;
+import io.garboard.core.task.Poller;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Deletes {@code etcd-before-import}, which has Secrets in clear, once the cluster has them encrypted and saved. */
+final class EtcdCopiesExpiry implements Poller.Step {
+
+    private static final Logger LOG = LoggerFactory.getLogger(EtcdCopiesExpiry.class);
+
+    private static final long PAUSE_MILLIS = 2_000;
+    /** Each look for a backup lists the store, and every member does it. */
+    private static final long BACKUP_PAUSE_MILLIS_MAX = 300_000;
+
+    @FunctionalInterface
+    interface Condition {
+        boolean holds() throws IOException, InterruptedException;
+    }
+
+    private final DataDir dir;
+    private final Condition isEncrypted;
+    private final Condition isBackedUp;
+    private long backupPauseMillis = PAUSE_MILLIS;
+    private String lastFailure = "";
+
+    EtcdCopiesExpiry(DataDir dir, Condition isEncrypted, Condition isBackedUp) {
+        this.dir = dir;
+        this.isEncrypted = isEncrypted;
+        this.isBackedUp = isBackedUp;
+    }
+
+    @Override
+    public long run() throws InterruptedException {
+        try {
+            new Swap(dir).finishDeletingEtcdCopy();
+            List<Path> kept = dir.etcdCopies();
+            if (kept.isEmpty()) {
+                return BACKUP_PAUSE_MILLIS_MAX;
+            } else if (!isEncrypted.holds()) {
+                return PAUSE_MILLIS;
+            }
+            List<Path> dispensable = dir.dispensableEtcdCopies();
+            if (dispensable.isEmpty()) {
+                report(kept
+                        + " may have writes that this member lacks, and have Secrets in clear: delete them yourself");
+            } else if (isBackedUp.holds()) {
+                new Swap(dir).deleteEtcdCopies();
+                LOG.info("deleted etcd's files from before the import, which had Secrets in clear: {}", dispensable);
+            }
+        } catch (IOException | RuntimeException e) {
+            report("retrying after " + ErrorText.of(e));
+        }
+        backupPauseMillis = Math.min(backupPauseMillis * 5 / 4, BACKUP_PAUSE_MILLIS_MAX);
+        return backupPauseMillis;
+    }
+
+    private void report(String failure) {
+        if (!failure.equals(lastFailure)) {
+            LOG.warn("etcd's files from before the import are not deleted: {}", failure);
+        }
+        lastFailure = failure;
+    }
+}
