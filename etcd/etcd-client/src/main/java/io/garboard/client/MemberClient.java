@@ -81,6 +81,11 @@ public final class MemberClient implements AutoCloseable {
                     && String.valueOf(status.getDescription()).startsWith("unknown service");
         }
 
+        /** Whether the server has the method, and does not let this caller use it. */
+        public boolean isDenied() {
+            return status.getCode() == Status.Code.PERMISSION_DENIED;
+        }
+
         EtcdError error() {
             return UpstreamFailure.of(status).error();
         }

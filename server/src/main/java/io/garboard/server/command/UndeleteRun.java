@@ -199,14 +199,12 @@ final class UndeleteRun {
 
     private List<Step> plan() throws IOException {
         try (Progress progress = output.progress("")) {
-            return new Planner(cluster, selection, past, spool, options.planner(), done)
+            return new Planner(cluster, selection, past, spool, options.planner(), done, new TargetEncryption(client))
                     .plan(done -> progress.stage(done + " of " + past.keys().size() + " keys checked"));
         }
     }
 
     private void carryOut(List<Step> plan) throws IOException {
-        retrying("cannot check the encryption: ", () -> TargetEncryption.warning(client, selection.registry(), plan))
-                .ifPresent(output::warn);
         long writes = writes(plan);
         if (writes > 0 && blocked(plan) > 0 && report.alternatives().byName()) {
             output.warn(

@@ -5,47 +5,52 @@ import com.google.protobuf.ByteString;
 import io.garboard.client.MemberClient;
 import io.garboard.core.encryption.rules.KeyPrefixes;
 import io.garboard.proxy.api.KeyringRequests;
-import io.garboard.undelete.names.Registry;
-import io.garboard.undelete.plan.Step;
+import io.garboard.undelete.plan.Planner;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
-/** Checks whether a cluster would store in clear the values that are encrypted in a backup or snapshot. */
-public final class TargetEncryption {
+/** Asks a cluster which keys it encrypts. It asks at most once, so each plan needs an instance of its own. */
+public final class TargetEncryption implements Planner.Encryption {
 
-    private TargetEncryption() {}
+    private static final Optional<String> IN_CLEAR = Optional.of(
+            "the source had it encrypted, and this cluster would store it in clear: turn on encryption for it");
 
-    public static Optional<String> warning(MemberClient target, Registry registry, List<Step> plan) throws IOException {
-        List<ByteString> keys = new ArrayList<>(plan.stream()
-                .filter(step -> step.write() != null && step.write().version().decrypted())
-                .map(Step::key)
-                .toList());
-        if (keys.isEmpty()) {
-            return Optional.empty();
+    private final MemberClient target;
+    private Planner.@Nullable Encryption answer;
+
+    public TargetEncryption(MemberClient target) {
+        this.target = target;
+    }
+
+    @Override
+    public Optional<String> whyInClear(ByteString key, boolean isSecret) throws IOException {
+        if (answer == null) {
+            answer = ask();
         }
+        return answer.whyInClear(key, isSecret);
+    }
+
+    private Planner.Encryption ask() throws IOException {
         try {
             List<ByteString> prefixes = new ArrayList<>();
             new ObjectMapper()
                     .readTree(target.text(KeyringRequests.SERVICE + "/StatusJson"))
                     .path("encryptedPrefixes")
                     .forEach(prefix -> prefixes.add(KeyPrefixes.parse(prefix.asText())));
-            keys.removeIf(KeyPrefixes.of(prefixes)::match);
+            KeyPrefixes encrypted = KeyPrefixes.of(prefixes);
+            return (key, isSecret) -> encrypted.match(key) ? Optional.empty() : IN_CLEAR;
         } catch (MemberClient.CallException e) {
-            if (!e.isUnknownService()) {
-                return Optional.of("cannot check that this cluster will encrypt " + names(registry, keys)
-                        + ", which the source had encrypted: " + e.getMessage());
+            if (e.isUnknownService()) {
+                return (key, isSecret) -> IN_CLEAR;
             }
+            Optional<String> unknown = Optional.of(
+                    "the source had it encrypted, and this cluster might store it in clear. Its keyring status fails: "
+                            + e.getMessage());
+            // Only a server with an encryption config has the service, and such a server encrypts every Secret.
+            return (key, isSecret) -> isSecret && e.isDenied() ? Optional.empty() : unknown;
         }
-        return keys.isEmpty()
-                ? Optional.empty()
-                : Optional.of(
-                        "this cluster would store " + names(registry, keys)
-                                + " IN CLEAR, which the source had encrypted. To avoid that, turn on encryption for these keys first");
-    }
-
-    private static String names(Registry registry, List<ByteString> keys) {
-        return registry.name(keys.get(0)) + (keys.size() > 1 ? " and " + (keys.size() - 1) + " more" : "");
     }
 }

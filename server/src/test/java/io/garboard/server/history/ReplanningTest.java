@@ -23,6 +23,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -95,7 +96,14 @@ class ReplanningTest {
                     .forEach(put -> written.add(Store.path(put.getRequestPut().getKey())));
             send.run();
         });
-        List<Step> plan = new Planner(cluster, selection, past, spool, new Planner.Options(overwrite, Set.of()), done)
+        List<Step> plan = new Planner(
+                        cluster,
+                        selection,
+                        past,
+                        spool,
+                        new Planner.Options(overwrite, Set.of()),
+                        done,
+                        (key, isSecret) -> Optional.empty())
                 .plan(n -> {});
         List<Step> results = new PlanWriter(
                         cluster, Store.REGISTRY, spool, past.revision(), time -> written.add(time.toSeconds() + " s"))

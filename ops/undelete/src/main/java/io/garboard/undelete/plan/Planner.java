@@ -2,6 +2,7 @@ package io.garboard.undelete.plan;
 
 import com.google.protobuf.ByteString;
 import io.garboard.core.service.KubernetesKey;
+import io.garboard.core.service.KubernetesValue;
 import io.garboard.etcd.mvcc.KeyValue;
 import io.garboard.etcdproxy.encryption.ProxyKeys;
 import io.garboard.etcdproxy.takeover.Takeover;
@@ -19,6 +20,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.IntConsumer;
@@ -37,6 +39,7 @@ public final class Planner implements Preconditions.Plan {
     private final Predicate<ByteString> mayOverwrite;
 
     private final Outcomes earlier;
+    private final Encryption encryption;
     private final Preconditions preconditions;
     private final LiveObjects liveObjects;
     private final EncryptedObjects encryptedObjects;
@@ -47,13 +50,35 @@ public final class Planner implements Preconditions.Plan {
 
     public record Options(boolean overwrite, Set<String> apiServerKeys) {}
 
+    /** Tells how the live cluster would store a value that the source had encrypted. */
+    @FunctionalInterface
+    public interface Encryption {
+        /** Returns why the key's value would or might be stored in clear; empty if it would be encrypted. */
+        Optional<String> whyInClear(ByteString key, boolean isSecret) throws IOException;
+    }
+
+    /** Creates a first plan for a cluster that encrypts nothing. */
     public Planner(LiveCluster cluster, Selection selection, PastState past, Spool spool, Options options) {
-        this(cluster, selection, past, spool, options, new Outcomes(selection.registry()));
+        this(
+                cluster,
+                selection,
+                past,
+                spool,
+                options,
+                new Outcomes(selection.registry()),
+                (key, isSecret) -> Optional.of("it would be stored in clear"));
     }
 
     /** @param earlier what this run has done so far */
     public Planner(
-            LiveCluster cluster, Selection selection, PastState past, Spool spool, Options options, Outcomes earlier) {
+            LiveCluster cluster,
+            Selection selection,
+            PastState past,
+            Spool spool,
+            Options options,
+            Outcomes earlier,
+            Encryption encryption) {
+        this.encryption = encryption;
         this.earlier = earlier;
         this.cluster = cluster;
         this.registry = selection.registry();
@@ -158,7 +183,10 @@ public final class Planner implements Preconditions.Plan {
         if (state.terminating()) {
             candidate.notes().add("it was already being deleted at revision " + past.revision());
         }
-        Step refused = preconditions.check(candidate);
+        Optional<String> inClear = version.decrypted()
+                ? encryption.whyInClear(key, candidate.is("secrets") || KubernetesValue.isSecret(candidate.value()))
+                : Optional.empty();
+        Step refused = inClear.isPresent() ? candidate.blocked(inClear.get()) : preconditions.check(candidate);
         return refused == null ? write(candidate, version, live == null ? 0 : live.getModRevision()) : refused;
     }
 

@@ -350,6 +350,22 @@ class UndeleteTest {
                     .contains("give a proxy");
             assertThat(run(1, tls, "undelete", "--key", SECRET, "--yes", "--snapshot", snapshot))
                     .contains("blocked", "--encryption-config");
+            List<String> other = tls.stream()
+                    .map(flag -> flag.replaceFirst("admin(\\.\\w+)$", "server$1"))
+                    .toList();
+            assertThat(run(1, other, "undelete", "--key", SECRET, "--yes", "--snapshot", snapshot, files.flag()))
+                    .contains("might store it in clear", "not among the administrators");
+            assertThat(run(
+                            0,
+                            other,
+                            "undelete",
+                            "secrets/shop/web",
+                            "--etcd-prefix=/k8s",
+                            "--dry-run",
+                            "--snapshot",
+                            snapshot,
+                            files.flag()))
+                    .doesNotContain("in clear");
             assertThat(run(0, tls, "undelete", "--key", SECRET, "--yes", "--snapshot", snapshot, files.flag()))
                     .contains("1 created")
                     .doesNotContain("the source had");
@@ -365,9 +381,11 @@ class UndeleteTest {
                             "undelete",
                             "--key",
                             SECRET,
+                            "--yes",
                             "--snapshot",
                             snapshot))
-                    .containsSubsequence("IN CLEAR", "[y/N]");
+                    .contains("blocked", "would store it in clear");
+            assertThat(get(new Etcdctl(plain.endpoint()), SECRET)).isEmpty();
         }
     }
 }
