@@ -44,13 +44,19 @@ backendOptions: {}
 plugins: []
 
 encryption:
-  enabled: true
+  # By default true. Mode proxy has no default: proxies rewrite the Secrets in etcd, which its direct clients then cannot read.
+  enabled: null
   # The encryption file, as in docs/encryption.md. keyService defaults to the local key /etc/garboard/keys/kek.
   config:
     administrators: [admin]
 
 # The backup file, as in docs/backup-restore.md; empty for no backups. keyService defaults to /etc/garboard/keys/backup.key.
+# The hook makes no key that backups need: create those first, as in docs/kubernetes.md.
 backup: {}
+
+# Mode cluster: turns etcd's authentication on, before a Pod is ready. A client then needs a user named after its certificate.
+# If that is still off, rootUsers are created with the role root. false does not turn it off again.
+auth: {enabled: false, rootUsers: [admin, store]}
 
 # For a keyService with kubernetesRole: mounts a token of serviceAccountName with this audience, such as vault.
 vaultAudience: ""

@@ -66,7 +66,7 @@
     {{- if $v.plugins }}
     - --plugin-dir=/etc/garboard/plugins
     {{- end }}
-    {{- if $v.encryption.enabled }}
+    {{- if include "garboard.encrypts" $root }}
     - --encryption-config=/etc/garboard/config/encryption.yaml
     {{- end }}
     {{- if ($v.console).enabled }}
@@ -151,4 +151,23 @@
     {{- range .Values.extraVolumeMounts }}
     - {{ toJson . }}
     {{- end }}
+{{- end }}
+
+{{- /* Keeps the Pod out of the client Service until authentication is on. Unlike a hook, it also runs when members start over. */}}
+{{- define "garboard.auth" }}
+{{- $ports := .Values.events.enabled | ternary "2379 2479" "2379" -}}
+- name: auth
+  image: {{ quote .Values.image }}
+  command: {{ concat (list "sh" "-c" (.Files.Get "files/enable-auth") "enable-auth" $ports) (.Values.auth.rootUsers | default (list "admin" "store")) | toJson }}
+  workingDir: /tmp
+  env:
+    - {name: ETCDCTL_CACERT, value: /etc/garboard/store/ca.crt}
+    - {name: ETCDCTL_CERT, value: /etc/garboard/store/tls.crt}
+    - {name: ETCDCTL_KEY, value: /etc/garboard/store/tls.key}
+  readinessProbe: {exec: {command: [test, -f, /tmp/enabled]}, timeoutSeconds: 15}
+  resources: {requests: {cpu: 1m, memory: 16Mi}, limits: {memory: 128Mi}}
+  {{ include "garboard.restricted" . }}
+  volumeMounts:
+    - {name: tmp, mountPath: /tmp, subPath: auth}
+    - {name: store, mountPath: /etc/garboard/store, readOnly: true}
 {{- end }}

@@ -68,6 +68,9 @@ affinity:
 {{- if .Values.events.enabled }}
 {{ include "garboard.container" (list . "events") }}
 {{- end }}
+{{- if (.Values.auth).enabled }}
+{{ include "garboard.auth" . }}
+{{- end }}
 {{- end }}
 
 {{- define "garboard.initContainers" }}

@@ -38,8 +38,10 @@ securityContext: {{ with .Values.securityContext }}{{ toJson . }}{{ else -}}
 {{- set $config "keyService" ($config.keyService | default $local) | toYaml }}
 {{- end }}
 
+{{- define "garboard.encrypts" }}{{ if ne (toString .Values.encryption.enabled) "false" }}true{{ end }}{{ end }}
+
 {{- define "garboard.config" }}
-{{- if .Values.encryption.enabled }}
+{{- if include "garboard.encrypts" . }}
 encryption.yaml: |
   {{- include "garboard.file" (list .Values.encryption.config "kek") | nindent 2 }}
 {{- end }}

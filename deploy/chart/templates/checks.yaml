@@ -10,11 +10,17 @@
   {{- if not $v.proxy.upstream }}
     {{- fail "proxy.upstream is empty: list etcd's client URLs" }}
   {{- end }}
+  {{- if not (kindIs "bool" $v.encryption.enabled) }}
+    {{- fail "set encryption.enabled: false while any API server uses etcd directly, since it could not read what the proxies encrypt, and true once all use the proxies. A release that encrypts already, as it did by default until 0.5.0, needs true" }}
+  {{- end }}
   {{- if or $v.backend $v.backendOptions $v.backup $v.events.enabled }}
     {{- fail "a proxy stores nothing: remove backend, backendOptions, backup and events" }}
   {{- end }}
 {{- else if $v.proxy.upstream }}
   {{- fail "proxy.upstream is set, but this mode would start an empty store: set mode=proxy" }}
+{{- end }}
+{{- if and ($v.auth).enabled (ne $v.mode "cluster") }}
+  {{- fail "auth.enabled is for mode cluster: a sidecar has only its own API server as a client, and a proxy has etcd's users" }}
 {{- end }}
 {{- if and $v.backend (not (has $v.backend (list "lmdb" "sqlite"))) (not $v.plugins) }}
   {{- fail (printf "backend %s is not built in: use lmdb or sqlite, or add its image to plugins" $v.backend) }}

@@ -13,6 +13,11 @@
     {{- $wanted = append $wanted (get $flags .) }}
   {{- end }}
 {{- end }}
+{{- /* Backups outlast this namespace, so a key that they need must not exist only here. */}}
+{{- $needed := list }}
+{{- range .Values.backup | empty | ternary list (list "kek" "backup.key") }}
+  {{- if regexMatch (print "(?m)/etc/garboard/keys/" . "$") (include "garboard.config" $) }}{{ $needed = append $needed . }}{{ end }}
+{{- end }}
 {{- if and (or $wanted $tokens) (ne (toString .Values.secrets.create) "false") }}
 {{- $hook := list . "secrets" "pre-install,pre-upgrade" }}
 apiVersion: v1
@@ -53,5 +58,6 @@ subjects: [{kind: ServiceAccount, name: {{ $name }}-secrets, namespace: {{ quote
 ---
 {{ include "garboard.hookJob" (dict "root" . "name" "secrets" "events" "pre-install,pre-upgrade" "weight" 1 "account" (print $name "-secrets")
   "command" (concat (list "garboard" "create-secrets" (print "--release=" $name)) $wanted)
-  "env" (list (dict "name" "RENEWAL" "value" (include "garboard.renewal" .)) (dict "name" "APISERVER_SECRET" "value" $tokens))) }}
+  "env" (list (dict "name" "RENEWAL" "value" (include "garboard.renewal" .)) (dict "name" "APISERVER_SECRET" "value" $tokens)
+    (dict "name" "GENERATED_KEYS" "value" "kek") (dict "name" "OWN_KEYS" "value" (join "," $needed)))) }}
 {{- end }}

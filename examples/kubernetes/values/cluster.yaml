@@ -1,4 +1,5 @@
-# Three members on SQLite, with backups, monitoring and a second store for events. Needs the Prometheus Operator, a bucket, and:
+# Three members on SQLite, with backups, monitoring and a second store for events. Needs the Prometheus Operator, a bucket,
+# the keys of "Create the keys for backups" in docs/kubernetes.md, and:
 #   kubectl create secret generic s3 --from-file=s3=$HOME/.aws/credentials
 mode: cluster
 backend: sqlite

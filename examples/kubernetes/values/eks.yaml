@@ -1,5 +1,6 @@
 # NOT RUN on EKS. Three members in three zones, with backups to S3 through an IAM role (IRSA).
 # Needs the EBS CSI driver, a StorageClass named gp3, and a role that trusts system:serviceaccount:NAMESPACE:RELEASE.
+# Create the keys for backups first, as in docs/kubernetes.md.
 mode: cluster
 storage: {className: gp3}
 # On a network volume, lists are fast only if the data fits into memory: docs/performance.md.

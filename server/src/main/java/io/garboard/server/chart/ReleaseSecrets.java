@@ -39,9 +39,15 @@ public record ReleaseSecrets(
         Map<String, String> make() throws IOException;
     }
 
-    /** Creates the encryption and backup keys. Call first, since existing CAs count as evidence of earlier keys. */
-    public void keys(EarlierData earlier) throws IOException {
-        ensure("keys", () -> {
+    /**
+     * Creates or checks the key files. Call first, since existing CAs count as evidence of earlier keys.
+     *
+     * @param generated the files of a new Secret
+     * @param own the files that backups need. They must come from the operator, or the loss of the namespace, which the
+     *     backups are for, would take the only copy
+     */
+    public void keys(EarlierData earlier, List<String> generated, List<String> own) throws IOException {
+        Map<String, String> present = ensure("keys", () -> {
             String sign = earlier.find();
             if (sign != null) {
                 throw new IOException(
@@ -49,8 +55,25 @@ public record ReleaseSecrets(
                                 + " encrypted data, which a new key could not read. Do not restart its Pods: they still have the keys."
                                 + " Put the Secret back, as \"The keys are missing\" in docs/kubernetes-recovery.md describes");
             }
-            return Map.of("kek", newKeyFile(), "backup.key", newKeyFile());
+            requireOwn(own, Map.of(), "is missing");
+            Map<String, String> files = new TreeMap<>();
+            for (String name : generated) {
+                files.put(name, newKeyFile());
+            }
+            return files;
         });
+        requireOwn(own, present, "is incomplete");
+    }
+
+    private void requireOwn(List<String> own, Map<String, String> files, String problem) throws IOException {
+        List<String> missing =
+                own.stream().filter(name -> !files.containsKey(name)).toList();
+        if (!missing.isEmpty()) {
+            throw new IOException(
+                    "Secret " + release + "-keys " + problem + ": the backups need " + String.join(" and ", missing)
+                            + ", and a key made here would be lost with this namespace. If the release has run before, put your saved keys back."
+                            + " Otherwise see \"Create the keys for backups\" in docs/kubernetes.md");
+        }
     }
 
     public void peer(List<String> hosts) throws IOException {

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -57,7 +58,10 @@ final class CreateSecretsCommand implements Callable<Integer> {
         String apiServerSecret = environment.getOrDefault("APISERVER_SECRET", "");
         ReleaseSecrets secrets = new ReleaseSecrets(namespace, release, renewal, InstantSource.system(), output::line);
         if (keys) {
-            secrets.keys(new EarlierData(namespace::read, release));
+            secrets.keys(
+                    new EarlierData(namespace::read, release),
+                    names("GENERATED_KEYS", "kek,backup.key"),
+                    names("OWN_KEYS", ""));
         }
         if (!store.isEmpty()) {
             secrets.store(store);
@@ -72,5 +76,11 @@ final class CreateSecretsCommand implements Callable<Integer> {
             secrets.tokenKey(apiServerSecret);
         }
         return 0;
+    }
+
+    private List<String> names(String variable, String fallback) {
+        return Stream.of(environment.getOrDefault(variable, fallback).split(",", -1))
+                .filter(name -> !name.isEmpty())
+                .toList();
     }
 }

@@ -28,6 +28,7 @@ class ReleaseSecretsTest implements SecretStore {
     private final Map<String, Map<String, String>> secrets = new TreeMap<>();
     private int createsLeft = Integer.MAX_VALUE;
     private String renewal = "";
+    private List<String> ownKeys = List.of();
     private Instant now = Instant.parse("2026-01-01T00:00:00Z");
     private List<String> apiHosts = List.of("r.default.svc", "fd00::1");
 
@@ -60,7 +61,7 @@ class ReleaseSecretsTest implements SecretStore {
 
     private void run() throws IOException {
         ReleaseSecrets release = new ReleaseSecrets(this, "r", renewal, InstantSource.fixed(now), name -> {});
-        release.keys(new EarlierData(this::read, "r"));
+        release.keys(new EarlierData(this::read, "r"), List.of("kek", "backup.key"), ownKeys);
         release.store(List.of("127.0.0.1", "r.default.svc"));
         release.peer(List.of("r-0.default.svc"));
         release.apiServer(apiHosts);
@@ -104,6 +105,23 @@ class ReleaseSecretsTest implements SecretStore {
         assertThat(certificate("r-peer", "ca.crt")).isNotEqualTo(certificate("r-store", "ca.crt"));
         assertThat(secrets.get("r-keys").get("kek"))
                 .isNotEqualTo(secrets.get("r-keys").get("backup.key"));
+    }
+
+    @Test
+    void theKeysThatBackupsNeedComeFromTheOperator() throws Exception {
+        ownKeys = List.of("kek", "backup.key");
+        assertThatIOException()
+                .isThrownBy(this::run)
+                .withMessageContainingAll("r-keys is missing", "kek and backup.key");
+        assertThat(secrets).isEmpty();
+
+        install();
+        secrets.put("r-keys", Map.of("kek", "the hook's"));
+        assertThatIOException().isThrownBy(this::run).withMessageContaining("need backup.key,");
+
+        update("r-keys", Map.of("backup.key", "the operator's"));
+        run();
+        assertThat(secrets.get("r-keys")).containsValues("the hook's", "the operator's");
     }
 
     @Test

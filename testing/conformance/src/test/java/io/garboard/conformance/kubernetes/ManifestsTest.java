@@ -13,6 +13,7 @@ import io.garboard.conformance.harness.Binaries;
 import io.garboard.conformance.harness.Children;
 import io.garboard.conformance.harness.Etcdctl;
 import io.garboard.conformance.harness.Release;
+import io.garboard.conformance.harness.ServerKind;
 import io.garboard.conformance.harness.ServerProcess;
 import io.garboard.conformance.harness.Tool;
 import java.io.IOException;
@@ -36,6 +37,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** The examples and the chart, against the API server that {@code bin/local-apiserver} starts. */
@@ -143,11 +145,83 @@ class ManifestsTest {
         create(render("chart", "--set=backend=sqlite"));
         checkSidecar("chart", kubectl("get", "sts/chart", "-o=jsonpath={.spec.template.spec.initContainers[0]}"));
 
+        checkSharedStore();
+
         List<ProcessHandle> children = local.children().toList();
         local.destroy();
         assertThat(local.waitFor(PATIENCE.toSeconds(), TimeUnit.SECONDS)).isTrue();
         assertThat(local.exitValue()).isZero();
         assertThat(children).hasSize(2).noneMatch(ProcessHandle::isAlive);
+    }
+
+    /** Runs the Pod's container "auth" against a member. Twice, as at a restart. */
+    private void checkSharedStore() throws Exception {
+        JsonObject auth = JsonParser.parseString(kubectl(
+                        "get", "sts/shared-store", "-o=jsonpath={.spec.template.spec.containers[?(@.name=='auth')]}"))
+                .getAsJsonObject();
+        int port = ServerProcess.somePort();
+        Map<String, String> substitutes = Map.of("/etc/garboard", directory.toString(), "2379", Integer.toString(port));
+        try (ServerProcess store = ServerProcess.launch(
+                ServerKind.firstUnderTest(),
+                List.of("https://127.0.0.1:" + port),
+                "--client-cert-auth",
+                "--trusted-ca-file=" + directory.resolve("store/ca.crt"),
+                "--cert-file=" + directory.resolve("store/tls.crt"),
+                "--key-file=" + directory.resolve("store/tls.key"))) {
+            assertThat(getAs("store-client", port).exitCode())
+                    .as(store.logTail())
+                    .isZero();
+            for (String start : List.of("first", "second")) {
+                Path work = Files.createDirectory(directory.resolve(start));
+                List<String> command = new ArrayList<>(List.of("env", "-C", work.toString()));
+                for (JsonElement variable : auth.getAsJsonArray("env")) {
+                    JsonObject pair = variable.getAsJsonObject();
+                    command.add(pair.get("name").getAsString() + "="
+                            + substitute(pair.get("value").getAsString(), substitutes));
+                }
+                auth.getAsJsonArray("command")
+                        .forEach(word -> command.add(substitute(word.getAsString(), substitutes)));
+                Path log = work.resolve("log");
+                await(start(log, command), log, () -> Files.exists(work.resolve("enabled")));
+
+                assertThat(getAs("store-client", port).err()).contains("permission denied");
+                assertThat(getAs("store-admin", port).exitCode()).isZero();
+            }
+        }
+    }
+
+    private Etcdctl.Result getAs(String secret, int port) throws Exception {
+        return new Etcdctl("https://127.0.0.1:" + port)
+                .insist(
+                        "--cacert=" + directory.resolve("store/ca.crt"),
+                        "--cert=" + directory.resolve(secret + "/tls.crt"),
+                        "--key=" + directory.resolve(secret + "/tls.key"),
+                        "get",
+                        "/tenant/secrets/a/b");
+    }
+
+    @Test
+    void proxiesEncryptOnlyIfTheValuesSaySo() throws Exception {
+        assumeThat(Binaries.isInstalled("helm")).isTrue();
+        String proxy = "--set=mode=proxy,proxy.upstream={https://etcd:2379}";
+        assertThatIOException().isThrownBy(() -> render("g", proxy)).withMessageContaining("set encryption.enabled");
+        assertThat(render("g", proxy, "--set=encryption.enabled=true")).contains("--encryption-config");
+        assertThat(render("g", "--values=" + EXAMPLES.resolve("values/proxy.yaml")))
+                .doesNotContain("--encryption-config");
+        assertThat(render("g")).contains("--encryption-config");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            mode=cluster                                            | ''
+            backup.store.type=s3                                    | kek,backup.key
+            backup.store.type=s3,encryption.enabled=false           | backup.key
+            backup.store.type=s3,backup.keyService.provider=plug-in | kek
+            """)
+    void theHookMakesNoKeyThatBackupsNeed(String values, String keys) throws Exception {
+        assumeThat(Binaries.isInstalled("helm")).isTrue();
+        assertThat(render("g", "--set=" + values))
+                .contains("\"GENERATED_KEYS\",\"value\":\"kek\"", "\"OWN_KEYS\",\"value\":\"" + keys + '"');
     }
 
     /** The schema rejects a value that it does not know. */
