@@ -182,6 +182,19 @@ tests:
             exp_annotations:
               summary: 'm1 does not reach its key service: after a restart it could not read encrypted values.'
               runbook: encryption.md#troubleshooting
+  - name: GarboardSecretsInClear
+    interval: 1m
+    input_series:
+      - {series: 'garboard_encryption_secrets_in_clear{instance="p1",prefix="/a/secrets/"}', values: '_ 1x10'}
+    alert_rule_test:
+      - {alertname: GarboardSecretsInClear, eval_time: 2m, exp_alerts: []}
+      - alertname: GarboardSecretsInClear
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: p1, prefix: /a/secrets/}
+            exp_annotations:
+              summary: 'Secrets under /a/secrets/ are not encrypted behind p1: if their API servers use the proxies, name their control plane with --kubernetes-prefix.'
+              runbook: encryption.md#other-prefixes
   - name: GarboardValuesUnreadable
     interval: 1m
     input_series:

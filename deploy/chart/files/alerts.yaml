@@ -166,6 +166,14 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} cannot read or write encrypted values: its key service is down, or lacks the key.'
           runbook: encryption.md#troubleshooting
+      # A member encrypts them within seconds, so this is for proxies.
+      - alert: GarboardSecretsInClear
+        expr: garboard_encryption_secrets_in_clear == 1
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: 'Secrets under {{ $labels.prefix }} are not encrypted behind {{ $labels.instance }}: if their API servers use the proxies, name their control plane with --kubernetes-prefix.'
+          runbook: encryption.md#other-prefixes
       - alert: GarboardValuesUnreadable
         expr: |
           garboard_encryption_unreadable_rows and on (job, instance) garboard_problem{code="values_unreadable"} == 1

@@ -132,8 +132,9 @@ class AlertsTest {
                 METRIC,
                 Files.readString(FILES.resolve("alerts.yaml")) + Files.readString(FILES.resolve("dashboard.json")));
         assertThat(metrics).hasSizeGreaterThan(20);
-        // This has a series only while its alert's cause is there.
+        // These have a series only while their alert's cause is there.
         metrics.remove("garboard_writes_refused");
+        metrics.remove("garboard_encryption_secrets_in_clear");
         // Only self-managed members have these; their tests await the alerts.
         metrics.removeIf(metric -> metric.startsWith("garboard_self_managed_"));
         for (String metric : metrics) {
