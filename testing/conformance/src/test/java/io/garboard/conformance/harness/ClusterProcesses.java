@@ -66,8 +66,8 @@ public final class ClusterProcesses implements AutoCloseable {
     }
 
     /** Members that have not been started yet: their data directories can be made before. */
-    public static ClusterProcesses prepare(ServerKind kind, int size) throws IOException {
-        ClusterProcesses cluster = new ClusterProcesses(List.of(), false);
+    public static ClusterProcesses prepare(ServerKind kind, int size, String... flags) throws IOException {
+        ClusterProcesses cluster = new ClusterProcesses(List.of(flags), false);
         for (ClusterSeat seat : seats(size, null)) {
             cluster.members.add(cluster.member(kind, seat));
         }
