@@ -1,5 +1,6 @@
 package io.garboard.core.datadir;
 
+import io.garboard.core.storage.ChecksummedStorage;
 import io.garboard.core.storage.Tables;
 import io.garboard.core.storage.VerifiedStorage;
 import io.garboard.core.wal.Disk;
@@ -18,21 +19,34 @@ public interface BackendOpener {
     /** Opens the backend in {@code directory}, creating the directory and an empty backend if necessary. */
     StateMachineStorage open(Path directory) throws StorageException;
 
+    /** Opens the backend without verifying its rows. Only for one that {@link ChecksummedStorage#lacksChecksums}. */
+    default StateMachineStorage openBare(Path directory) throws StorageException {
+        return open(directory);
+    }
+
     /** Wraps a factory so that the backends it opens verify row checksums and table digests. */
     static BackendOpener verified(Disk disk, BackendOpener delegate) {
-        return directory -> {
-            boolean isNew;
-            try {
-                disk.createDirectories(directory);
-                isNew = disk.list(directory).isEmpty();
-            } catch (IOException e) {
-                throw FileFailures.of(e, "cannot create directory " + directory, directory);
+        return new BackendOpener() {
+            @Override
+            public StateMachineStorage open(Path directory) throws StorageException {
+                boolean isNew;
+                try {
+                    disk.createDirectories(directory);
+                    isNew = disk.list(directory).isEmpty();
+                } catch (IOException e) {
+                    throw FileFailures.of(e, "cannot create directory " + directory, directory);
+                }
+                StateMachineStorage backend = delegate.open(directory);
+                if (isNew) {
+                    requireEmpty(backend, directory);
+                }
+                return VerifiedStorage.of(backend);
             }
-            StateMachineStorage backend = delegate.open(directory);
-            if (isNew) {
-                requireEmpty(backend, directory);
+
+            @Override
+            public StateMachineStorage openBare(Path directory) throws StorageException {
+                return delegate.open(directory);
             }
-            return VerifiedStorage.of(backend);
         };
     }
 

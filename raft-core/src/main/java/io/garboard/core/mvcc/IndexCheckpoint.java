@@ -88,7 +88,7 @@ record IndexCheckpoint(long revision, long compactRevision, long rows, long firs
             return null;
         }
         try (RowCursor newest = view.scan(Tables.KEY, Revision.key(revision, 0), Revision.key(revision + 1, 0))) {
-            // Check that the checkpoint's newest rows exist. Storage format 1 has no digests to reveal lost rows.
+            // Check that the checkpoint's newest rows exist. Digests miss a loss from before they were computed.
             if (revision > Math.max(1, compacted) && !newest.next()) {
                 throw new IOException("the rows of revision " + revision + " are missing");
             }

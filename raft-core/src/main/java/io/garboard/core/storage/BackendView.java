@@ -54,7 +54,7 @@ public final class BackendView implements AutoCloseable {
         }
     }
 
-    /** Returns whether the backend has readable table digests. A backend in data format 1 has none. */
+    /** Returns whether the backend has readable table digests. An older release may have left it without. */
     public boolean hasDigests() throws StorageException {
         return TableDigests.read(view()) != null;
     }

@@ -42,11 +42,11 @@ public final class ChecksummedStorage extends ForwardingStorage {
     }
 
     /**
-     * Wraps a backend that is empty or already has checksums. A backend whose rows have no checksums is returned as is.
+     * Wraps a backend that is empty or already has checksums.
      *
-     * @throws StorageException if the backend cannot be read or written, in which case it is closed
+     * @throws StorageException if the backend cannot be read or written, or {@link #lacksChecksums}. It is then closed
      */
-    public static StateMachineStorage of(StateMachineStorage backend) throws StorageException {
+    public static ChecksummedStorage of(StateMachineStorage backend) throws StorageException {
         boolean done = false;
         try {
             boolean isMarked;
@@ -55,18 +55,31 @@ public final class ChecksummedStorage extends ForwardingStorage {
                 isMarked = Arrays.equals(view.get(Tables.META, MARK), MARK_VALUE);
                 hasChecksums = isMarked || isEmpty(view) || hasChecksums(view);
             }
-            if (hasChecksums && !isMarked) {
+            if (!hasChecksums) {
+                throw new StorageException(
+                        StorageException.Kind.REFUSED, "the backend's rows have no checksums", new DataFormatOne());
+            }
+            if (!isMarked) {
                 WriteBatch mark = new WriteBatch();
                 mark.put(Tables.META, MARK, MARK_VALUE);
                 DirectCommits.commit(backend, mark);
             }
             done = true;
-            return hasChecksums ? new ChecksummedStorage(backend) : backend;
+            return new ChecksummedStorage(backend);
         } finally {
             if (!done) {
                 backend.close();
             }
         }
+    }
+
+    private static final class DataFormatOne extends Exception {
+        private static final long serialVersionUID = 1;
+    }
+
+    /** Whether {@link #of} has refused a backend because it is in data format 1, and must be converted. */
+    public static boolean lacksChecksums(StorageException failure) {
+        return failure.getCause() instanceof DataFormatOne;
     }
 
     /** Detects checksums without the marker row, which may be corrupt, by testing the first rows of each table. */

@@ -29,14 +29,12 @@ public final class VerifiedStorage extends ForwardingStorage {
     }
 
     /**
-     * Adds row checksums and table digests to a backend. A backend in data format 1 has neither, and is returned as is.
+     * Adds row checksums and table digests to a backend.
      *
-     * @throws StorageException if the backend cannot be read or written, in which case it is closed
+     * @throws StorageException as {@link ChecksummedStorage#of} does
      */
-    public static StateMachineStorage of(StateMachineStorage unwrapped) throws StorageException {
-        if (!(ChecksummedStorage.of(unwrapped) instanceof ChecksummedStorage backend)) {
-            return unwrapped;
-        }
+    public static VerifiedStorage of(StateMachineStorage unwrapped) throws StorageException {
+        ChecksummedStorage backend = ChecksummedStorage.of(unwrapped);
         try (ReadView view = backend.openReadView()) {
             TableDigests stored = TableDigests.read(view);
             return new VerifiedStorage(backend, stored != null ? stored : TableDigests.compute(view));
@@ -55,7 +53,7 @@ public final class VerifiedStorage extends ForwardingStorage {
         }
     }
 
-    /** Reads every row, which verifies the row checksums and table digests if the backend has them. */
+    /** Reads every row, which verifies the row checksums and table digests. */
     public static void verifyAll(ReadView view) throws StorageException {
         for (Table table : Tables.ALL) {
             try (RowCursor rows = view.scan(table, new byte[0], null)) {
@@ -66,7 +64,7 @@ public final class VerifiedStorage extends ForwardingStorage {
         }
     }
 
-    /** Returns the bytes that count towards the quota. A backend without digests reports its own usage instead. */
+    /** Returns the bytes that count towards the quota. A bare backend, as in tests, reports its own usage instead. */
     public static long rowBytes(StateMachineStorage backend) throws StorageException {
         return backend instanceof VerifiedStorage verified
                 ? verified.digests.rowBytes()

@@ -136,9 +136,11 @@ class ChecksummedStorageTest {
     }
 
     @Test
-    void aBackendThatWasFilledWithoutChecksumsStaysSo() throws StorageException {
+    void aBackendThatWasFilledWithoutChecksumsIsRefused() throws StorageException {
         put(backend, Tables.LEASE, "a", bytes("one"));
-        assertThat(ChecksummedStorage.of(backend)).isSameAs(backend);
+        assertThatThrownBy(() -> ChecksummedStorage.of(backend))
+                .isInstanceOfSatisfying(StorageException.class, e -> assertThat(ChecksummedStorage.lacksChecksums(e))
+                        .isTrue());
     }
 
     @Test

@@ -65,7 +65,7 @@ class VerifiedStorageTest {
         delete(table, keys.get(random.nextInt(keys.size())));
         put(storage, table, 101, 1);
 
-        VerifiedStorage reopened = (VerifiedStorage) VerifiedStorage.of(backend);
+        VerifiedStorage reopened = VerifiedStorage.of(backend);
         assertDamaged(reopened, table);
         reopened.drop(List.of());
         verify(VerifiedStorage.of(backend), table);

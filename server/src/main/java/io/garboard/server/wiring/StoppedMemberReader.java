@@ -16,6 +16,7 @@ import io.garboard.core.wal.WalIdentity;
 import io.garboard.core.wal.WalOptions;
 import io.garboard.core.wal.WriteAheadLog;
 import io.garboard.lifecycle.restore.StoppedDirectory;
+import io.garboard.lifecycle.startup.BackendConversion;
 import io.garboard.lifecycle.startup.DirState;
 import io.garboard.lifecycle.startup.StartEnvironment;
 import io.garboard.spi.files.DurableFiles;
@@ -64,7 +65,8 @@ public record StoppedMemberReader(ConfiguredBackends backends) implements Stoppe
             Membership members;
             boolean isApplied;
             LogPosition applied;
-            try (StateMachineStorage backend = backends.backends(state.backend())
+            try (StateMachineStorage backend = BackendConversion.addingChecksums(
+                                    scratch.dir(), backends.backends(state.backend()))
                             .open(scratch.dir().path(Name.STORAGE));
                     ReadView view = backend.openReadView()) {
                 members = ClusterMembership.raftMembership(view);

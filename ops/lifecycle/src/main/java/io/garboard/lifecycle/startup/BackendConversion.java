@@ -34,9 +34,45 @@ public final class BackendConversion {
 
     private BackendConversion() {}
 
+    /** Returns an opener that first gives the member's backend checksums, if it is still in data format 1. */
+    public static BackendOpener addingChecksums(DataDir dir, BackendOpener backends) {
+        return directory -> {
+            try {
+                return backends.open(directory);
+            } catch (StorageException e) {
+                if (!ChecksummedStorage.lacksChecksums(e) || !directory.equals(dir.path(Name.STORAGE))) {
+                    throw e;
+                }
+            }
+            LOG.info("adding row checksums to the backend, which is copied for that");
+            try {
+                run(dir, backends, backends);
+            } catch (IOException | StorageException e) {
+                throw new StorageException(
+                        StorageException.Kind.REFUSED,
+                        "cannot add row checksums to the backend: " + e.getMessage()
+                                + ". No data is lost: fix this, and start again",
+                        e);
+            }
+            return backends.open(directory);
+        };
+    }
+
+    /** Opens the member's backend in either data format, and changes neither. */
+    static StateMachineStorage openSource(DataDir dir, BackendOpener backends) throws StorageException {
+        try {
+            return backends.open(dir.path(Name.STORAGE));
+        } catch (StorageException e) {
+            if (!ChecksummedStorage.lacksChecksums(e)) {
+                throw e;
+            }
+            return backends.openBare(dir.path(Name.STORAGE));
+        }
+    }
+
     public static void run(DataDir dir, BackendOpener from, BackendOpener to) throws IOException, StorageException {
         Swap swap = new Swap(dir);
-        try (StateMachineStorage source = from.open(dir.path(Name.STORAGE));
+        try (StateMachineStorage source = openSource(dir, from);
                 ReadView rows = source.openReadView()) {
             checkSource(dir, rows);
             long bytes = source.size().inUseBytes();

@@ -18,7 +18,6 @@ import io.garboard.core.storage.VerifiedStorage;
 import io.garboard.core.wal.UnusableDataException;
 import io.garboard.core.wal.WalIdentity;
 import io.garboard.etcd.mvcc.KeyValue;
-import io.garboard.spi.storage.StateMachineStorage;
 import io.garboard.spi.storage.StorageException;
 import java.io.IOException;
 import java.util.HexFormat;
@@ -45,8 +44,8 @@ final class CorruptRows {
     static void drop(DirState state, BackendOpener backends, boolean allowed, String finding)
             throws IOException, StorageException {
         DataDir dir = state.dir();
-        try (StateMachineStorage backend = backends.open(dir.path(Name.STORAGE))) {
-            List<CorruptRow> rows = backend instanceof VerifiedStorage verified ? verified.corruptRows() : List.of();
+        try (VerifiedStorage backend = (VerifiedStorage) backends.open(dir.path(Name.STORAGE))) {
+            List<CorruptRow> rows = backend.corruptRows();
             String text = rows.isEmpty() ? "the backend may lack rows: " + finding : describe(rows);
             if (!allowed) {
                 throw new UnusableDataException(text
@@ -64,9 +63,7 @@ final class CorruptRows {
             }
             LOG.error("{}: dropped because --drop-damaged-rows is set", text);
             LocalRows.delete(backend);
-            if (backend instanceof VerifiedStorage verified) {
-                verified.drop(rows);
-            }
+            backend.drop(rows);
         }
         dir.markers().set(Markers.Flag.CORRUPT, false);
     }

@@ -3,7 +3,6 @@ package io.garboard.lifecycle.startup;
 import io.garboard.core.datadir.BackendOpener;
 import io.garboard.core.datadir.DataDir;
 import io.garboard.core.datadir.Exclusion;
-import io.garboard.core.datadir.Name;
 import io.garboard.core.datadir.Swap;
 import io.garboard.core.member.bootstrap.MemberStorage;
 import io.garboard.core.member.state.ClusterSettings;
@@ -133,7 +132,11 @@ public final class Startup {
     }
 
     public MemberStorage open(Plan plan) throws IOException, StorageException {
-        return MemberStorage.open(dir, host.backends(plan.backend()), flags.dropDamagedRows());
+        return MemberStorage.open(dir, backends(plan.backend()), flags.dropDamagedRows());
+    }
+
+    private BackendOpener backends(String backend) {
+        return BackendConversion.addingChecksums(dir, host.backends(backend));
     }
 
     /** Whether to try another plan after a failed start: true if the data is at fault and is not being replaced. */
@@ -210,7 +213,7 @@ public final class Startup {
     }
 
     private void salvage(StartPolicy policy, boolean drop) throws IOException, StorageException {
-        CorruptRows.drop(policy.state(), host.backends(policy.backend(false)), drop, policy.findingText());
+        CorruptRows.drop(policy.state(), backends(policy.backend(false)), drop, policy.findingText());
     }
 
     /** Reads the whole WAL, since the only member has nothing else to rebuild its backend from. */
@@ -230,7 +233,7 @@ public final class Startup {
 
     /** Returns the last entry that the backend has applied, or the start of the log if that is unreadable. */
     private LogPosition appliedByCorruptBackend(StartPolicy policy) {
-        try (StateMachineStorage backend = host.backends(policy.backend(false)).open(dir.path(Name.STORAGE));
+        try (StateMachineStorage backend = BackendConversion.openSource(dir, host.backends(policy.backend(false)));
                 ReadView view = backend.openReadView()) {
             AppliedPosition applied = AppliedPosition.of(view);
             return new LogPosition(applied.index(), applied.term());

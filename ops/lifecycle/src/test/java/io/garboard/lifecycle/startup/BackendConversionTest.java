@@ -9,8 +9,10 @@ import io.garboard.core.datadir.DataDir;
 import io.garboard.core.datadir.Markers;
 import io.garboard.core.datadir.MemoryBackends;
 import io.garboard.core.datadir.Name;
+import io.garboard.core.member.state.ClusterSettings;
 import io.garboard.core.snapshot.DyingDisk;
 import io.garboard.core.storage.Tables;
+import io.garboard.core.storage.VerifiedStorage;
 import io.garboard.core.wal.FaultDisk;
 import io.garboard.spi.storage.ReadView;
 import io.garboard.spi.storage.RowCursor;
@@ -32,7 +34,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 class BackendConversionTest {
     private final MemoryBackends site = new MemoryBackends();
     private final FaultDisk disk = new FaultDisk();
-    private final DataDir dir = DataDir.of(new DyingDisk(disk, site), Path.of("/data"), null);
+    private final DyingDisk dying = new DyingDisk(disk, site);
+    private final DataDir dir = DataDir.of(dying, Path.of("/data"), null);
     private final BackendOpener backends = site.on(dir.disk());
 
     private static List<String> rows(StateMachineStorage backend) throws StorageException {
@@ -85,6 +88,35 @@ class BackendConversionTest {
             }
         }
         assertThat(rolledBack).containsOnly(true, false);
+    }
+
+    @Test
+    void aBackendWithoutChecksumsGetsThemAtItsFirstStartWhateverStopsThat() throws Exception {
+        StateMachineStorage original = fill(Name.STORAGE, 0, 20);
+        List<String> before = rows(original);
+        dir.markers().set(Markers.Flag.LOCK, true);
+        BackendOpener verified = BackendOpener.verified(dir.disk(), backends);
+
+        dying.usableBytes = 1 << 20;
+        assertThatThrownBy(() -> TestHost.open(dir, verified))
+                .hasMessageContainingAll("cannot add row checksums", "MiB of free space", "No data is lost");
+        dying.usableBytes = Long.MAX_VALUE;
+        int changes = 0;
+        for (; site.of(dir).equals(original); changes++) {
+            assertThat(rows(original)).isEqualTo(before);
+            site.dieAfter(changes);
+            var unused = catchThrowable(() -> TestHost.open(dir, verified));
+            disk.crash(new SplittableRandom(changes));
+            site.crash();
+            new TestHost(dir, verified)
+                    .startup(ClusterSettings.bootstrap(List.of()), "", false, null)
+                    .prepare();
+        }
+        assertThat(changes).isGreaterThan(5);
+        StateMachineStorage converted = TestHost.open(dir, verified).backend();
+        assertThat(converted).isInstanceOf(VerifiedStorage.class);
+        // The one more row marks the format.
+        assertThat(rows(converted)).containsAll(before).hasSize(before.size() + 1);
     }
 
     @ParameterizedTest

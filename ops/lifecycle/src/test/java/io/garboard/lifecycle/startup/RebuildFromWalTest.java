@@ -3,6 +3,7 @@ package io.garboard.lifecycle.startup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.garboard.core.datadir.BackendOpener;
 import io.garboard.core.datadir.DataDir;
 import io.garboard.core.datadir.Markers;
 import io.garboard.core.datadir.MemoryBackends;
@@ -14,6 +15,7 @@ import io.garboard.core.raft.HardState;
 import io.garboard.core.raft.LogPosition;
 import io.garboard.core.storage.AppliedPosition;
 import io.garboard.core.storage.Tables;
+import io.garboard.core.storage.VerifiedStorage;
 import io.garboard.core.wal.DiskFile;
 import io.garboard.core.wal.FaultDisk;
 import io.garboard.core.wal.WalEnvironment;
@@ -83,7 +85,7 @@ class RebuildFromWalTest {
         createCorruptMember(5, 5);
         WriteBatch batch = new WriteBatch();
         batch.put(Tables.META, "consistent_index".getBytes(StandardCharsets.US_ASCII), new byte[1]);
-        backends.of(dir).commit(batch);
+        VerifiedStorage.of(backends.of(dir)).commit(batch);
 
         start(false, false);
 
@@ -101,7 +103,7 @@ class RebuildFromWalTest {
     }
 
     private void start(boolean force, boolean dropRows) throws IOException {
-        Startup startup = new TestHost(dir, backends.on(dir.disk()))
+        Startup startup = new TestHost(dir, BackendOpener.verified(dir.disk(), backends.on(dir.disk())))
                 .startup(ClusterSettings.bootstrap(List.of()).withForceNew(force), "m1", dropRows, null);
         startup.prepare();
         assertThat(startup.next().settings().forceNew()).isEqualTo(force);
@@ -121,7 +123,7 @@ class RebuildFromWalTest {
         }
         WriteBatch batch = new WriteBatch();
         new AppliedPosition(applied, 1).putTo(batch);
-        backends.of(dir).commit(batch);
+        VerifiedStorage.of(backends.of(dir)).commit(batch);
         dir.markers().set(Markers.Flag.CORRUPT, true);
     }
 
