@@ -42,6 +42,9 @@ public record BackupFile(
     static final String LABEL_FORM = "[0-9a-f]{1,16}-" + TIME_FORM;
     static final String TIMELINE_FORM = "u?[0-9a-f]{16}";
 
+    /** Up to 0.5.0, the id prefix of a timeline that was written before the cluster could record its files. */
+    private static final String UNMARKED = "u";
+
     private static final Pattern NAME = Pattern.compile("(?<time>" + TIME_FORM + ")_r(?<revision>\\d{1,18})"
             + "_(?:full|after-(?<after>\\d{1,18}))_(?<history>" + LABEL_FORM + ")"
             + "(?:_tl-(?<timeline>" + TIMELINE_FORM + ")_i(?<afterIndex>\\d{1,18})-(?<index>\\d{1,18}))?"
@@ -176,7 +179,7 @@ public record BackupFile(
 
     /** Whether the file was recorded in the cluster's replicated state before its upload. */
     boolean isMarked() {
-        return !isFormat2() && !timeline.startsWith(Timeline.UNMARKED);
+        return !isFormat2() && !timeline.startsWith(UNMARKED);
     }
 
     public String name() {

@@ -194,7 +194,7 @@ public final class BackupTask implements AutoCloseable {
 
     /** Lists this cluster's backups, at least back to the last tested full one if self-tests are on. Thread-safe. */
     public StoredLineage lineage() throws IOException, InterruptedException {
-        List<BackupTimeline> own = member.service().canMark() ? member.ownTimelines() : List.of();
+        List<BackupTimeline> own = member.ownTimelines();
         Catalog catalog = RecentBackups.list(
                 store,
                 own,
@@ -202,9 +202,6 @@ public final class BackupTask implements AutoCloseable {
                 clock.instant(),
                 (lineage, full) ->
                         config.testEvery().isZero() || lineage.proofOf(full).isPresent());
-        if (!member.service().canMark()) {
-            return catalog.of(member.clusterId()).heads().stream().findFirst().orElse(catalog.lineage(""));
-        }
         return catalog.lineage(own.isEmpty() ? "" : own.get(own.size() - 1).getId());
     }
 

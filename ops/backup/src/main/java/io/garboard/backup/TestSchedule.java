@@ -5,7 +5,6 @@ import io.garboard.encryption.member.RestoredEncryption;
 import io.garboard.spi.backup.BackupStore;
 import java.io.IOException;
 import java.time.Instant;
-import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -82,11 +81,8 @@ final class TestSchedule {
 
     private void load(Timeline timeline, Instant now) throws IOException, InterruptedException {
         StoredLineage lineage = RecentBackups.list(
-                        store,
-                        member.service().canMark() ? member.ownTimelines() : List.of(),
-                        config.fullEvery(),
-                        now,
-                        (recent, full) -> recent.proofOf(full).isPresent())
+                        store, member.ownTimelines(), config.fullEvery(), now, (recent, full) -> recent.proofOf(full)
+                                .isPresent())
                 .lineage(timeline.id())
                 // Ignore proofs that are dated in the future, which would postpone the next test and its alert.
                 .provenBy(now);

@@ -13,13 +13,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One member's uninterrupted period of writing backups. Its id is random, so it has a single writer even if the cluster
- * is cloned or restored. Unless it is {@link #UNMARKED}, a {@link BackupMark} records each file in the replicated state
+ * is cloned or restored. A {@link BackupMark} records each file in the replicated state
  * before its upload, and the next writer continues only from recorded files. Thread-safe.
  */
 final class Timeline {
-    /** The id prefix of a timeline that is written while some member's release lacks {@link BackupMark}. */
-    static final String UNMARKED = "u";
-
     private final String id;
     private final LineageLabel label;
     private final SavedMember member;
@@ -54,9 +51,9 @@ final class Timeline {
         return saved;
     }
 
-    /** Whether a new timeline is needed: another member started one, or all members now support BackupMark. */
+    /** Whether a new timeline is needed: another member has started one, or this one has forked. */
     boolean hasEnded() {
-        return ended || (id.startsWith(UNMARKED) && member.service().canMark());
+        return ended;
     }
 
     /**
@@ -77,20 +74,12 @@ final class Timeline {
                 BackupFile.Keys.of(state.info().encryption()));
     }
 
-    /** Ends this timeline if a later one has started, unless it is {@link #UNMARKED}. Returns false once ended. */
+    /** Ends this timeline if a later one has started. Returns false once ended. */
     boolean isLatestIn(BackupLineage lineage) {
-        if (!id.startsWith(UNMARKED) && !latest(lineage).equals(id)) {
+        if (!latest(lineage).equals(id)) {
             ended = true;
         }
         return !ended;
-    }
-
-    /** Ends an {@link #UNMARKED} timeline if the store has a link from a later one, which means a new writer. */
-    void endIfSuperseded(Catalog catalog) {
-        if (id.startsWith(UNMARKED)
-                && catalog.links().stream().anyMatch(link -> link.parent().equals(id))) {
-            ended = true;
-        }
     }
 
     /**
@@ -99,7 +88,7 @@ final class Timeline {
      */
     synchronized OptionalLong endIfReverted(Catalog catalog) {
         OptionalLong fork = catalog.files().stream()
-                .filter(file -> file.timeline().equals(id) && file.isMarked() && !file.isSpan())
+                .filter(file -> file.timeline().equals(id) && !file.isSpan())
                 .filter(file -> file.index() >= markedFrom && !marked.contains(file))
                 .mapToLong(file -> file.isFull() ? file.index() - 1 : file.afterIndex())
                 .min();
@@ -114,16 +103,15 @@ final class Timeline {
         return fork;
     }
 
-    /** Records a file in the replicated state, unless {@link #UNMARKED}. Returns whether it may be uploaded. */
+    /** Records a file in the replicated state. Returns whether it may be uploaded. */
     boolean mark(BackupFile file, ByteString sha256) throws IOException, InterruptedException {
         synchronized (this) {
             marked.add(file);
         }
-        return id.startsWith(UNMARKED)
-                || isLatestIn(member.mark(BackupMark.newBuilder()
-                        .setTimeline(id)
-                        .setIndex(file.index())
-                        .setSha256(sha256)
-                        .build()));
+        return isLatestIn(member.mark(BackupMark.newBuilder()
+                .setTimeline(id)
+                .setIndex(file.index())
+                .setSha256(sha256)
+                .build()));
     }
 }

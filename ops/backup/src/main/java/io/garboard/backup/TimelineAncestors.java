@@ -17,7 +17,7 @@ import java.util.stream.Collectors;
 
 /** Finds the timelines that a new timeline descends from, and writes their {@link TimelineLink}s. Thread-safe. */
 final class TimelineAncestors {
-    /** How long the previous backup writer may keep uploading if its timeline is {@link Timeline#UNMARKED}. */
+    /** How long the previous backup writer may keep uploading if its files are not {@link BackupFile#isMarked marked}. */
     private static final Duration HANDOVER = Duration.ofMinutes(5);
 
     private final SavedMember member;
@@ -38,16 +38,15 @@ final class TimelineAncestors {
     }
 
     /**
-     * Starts a timeline. If all members support BackupMark, records it through Raft, which ends the previous one.
+     * Starts a timeline, and records it through Raft, which ends the previous one.
      *
      * @param forks the Raft index after which a timeline has files that are not this member's, by timeline id
      */
     static TimelineAncestors start(SavedMember member, long randomId, Instant now, Map<String, Long> forks)
             throws IOException, InterruptedException {
-        boolean marked = member.service().canMark();
-        String id = (marked ? "" : Timeline.UNMARKED) + HexFormat.of().toHexDigits(randomId);
+        String id = HexFormat.of().toHexDigits(randomId);
         BackupLineage lineage =
-                marked ? member.mark(BackupMark.newBuilder().setTimeline(id).build()) : member.lineage();
+                member.mark(BackupMark.newBuilder().setTimeline(id).build());
         List<BackupTimeline> ancestors = new ArrayList<>();
         for (BackupTimeline timeline : lineage.getTimelinesList()) {
             if (timeline.getIndex() > 0) {
@@ -56,7 +55,6 @@ final class TimelineAncestors {
                         timeline.toBuilder()
                                 .setIndex(Math.min(
                                         timeline.getIndex(), forks.getOrDefault(timeline.getId(), Long.MAX_VALUE)))
-                                .setRestored(timeline.getRestored() || !marked)
                                 .build());
             }
         }

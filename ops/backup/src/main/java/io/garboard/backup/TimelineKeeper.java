@@ -30,11 +30,7 @@ final class TimelineKeeper {
 
     private static final Duration AUDIT_EVERY_MAX = Duration.ofMinutes(5);
 
-    /** How long after startup backups wait for the members to agree that they all support {@code BackupMark}. */
-    private static final Duration MARKS_WAIT = Duration.ofSeconds(10);
-
     private final SavedMember member;
-    private final Interval sinceStartup = new Interval();
     private final ChangeSpool spool;
     private final BackupStore store;
     private final InstantSource clock;
@@ -71,7 +67,6 @@ final class TimelineKeeper {
         this.config = config;
         this.clock = clock;
         this.randomIds = randomIds;
-        sinceStartup.begin(clock.instant());
         // Audit often enough to notice a restored copy of the cluster before its retention deletes shared files.
         this.auditEvery = Collections.min(List.of(
                 AUDIT_EVERY_MAX,
@@ -100,9 +95,9 @@ final class TimelineKeeper {
         return liveRival;
     }
 
-    /** Whether to wait until all members support {@code BackupMark}. Starting earlier costs a second full backup. */
+    /** Whether the log still lacks its command format. A mark that preceded it would be taken for a restored one. */
     boolean awaitsMarks() {
-        return !member.service().canMark() && !sinceStartup.isOver(MARKS_WAIT, clock.instant());
+        return !member.service().canMark();
     }
 
     /**
@@ -139,12 +134,15 @@ final class TimelineKeeper {
     }
 
     private @Nullable Timeline start() throws IOException, InterruptedException {
+        if (awaitsMarks()) {
+            throw new IOException("the cluster has only just started: try again in a few seconds");
+        }
         spool.end();
         rivalEnds = Map.of();
         liveRival = "";
         Catalog listed = RecentBackups.list(
                 store,
-                member.service().canMark() ? member.ownTimelines() : List.of(),
+                member.ownTimelines(),
                 config.fullEvery(),
                 clock.instant(),
                 // The last change file may be much older than the newest full backup.
@@ -193,7 +191,7 @@ final class TimelineKeeper {
     /** Compares the store's listing with what was uploaded. */
     synchronized void audit(Timeline timeline) throws IOException, InterruptedException {
         if (timeline.equals(spool.timeline())) {
-            var unused = audit(timeline, listsAll || timeline.id().startsWith(Timeline.UNMARKED));
+            var unused = audit(timeline, listsAll);
         }
     }
 
@@ -238,7 +236,6 @@ final class TimelineKeeper {
                     lost.size(),
                     lost.get(0).name());
         }
-        timeline.endIfSuperseded(catalog);
         noticeRivals(timeline, catalog);
         audits.begin(clock.instant());
         return catalog;

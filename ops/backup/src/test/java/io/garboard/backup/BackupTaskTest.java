@@ -433,13 +433,10 @@ class BackupTaskTest {
         storeFormat2(10);
         member.canMark = false;
         step(15);
-        step(20);
-        task = otherProcess();
-        step(25);
-        step(30);
+        assertThat(saved()).containsExactly("0-10");
         member.canMark = true;
         step(40);
-        assertThat(saved()).containsExactly("0-10", "0-20", "0-30", "0-40");
+        assertThat(saved()).containsExactly("0-10", "0-40");
         assertThat(Catalog.read(store).heads()).containsExactly(task.lineage());
     }
 

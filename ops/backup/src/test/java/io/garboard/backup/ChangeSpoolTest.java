@@ -3,6 +3,7 @@ package io.garboard.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.garboard.core.command.BackupMark;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -29,7 +30,8 @@ class ChangeSpoolTest {
         SavedMember saved = new SavedMember(member, 7, directory.resolve("none"), directory);
         spool = new ChangeSpool(directory, 1L << 30, freeBytes::get);
         capture = new ChangeCapture(saved, spool, Duration.ofSeconds(1), PlaintextHold.NONE, () -> now);
-        Timeline timeline = new Timeline("u" + "0".repeat(16), new BackupFile.LineageLabel(7, now), saved);
+        Timeline timeline = new Timeline("0".repeat(16), new BackupFile.LineageLabel(7, now), saved);
+        saved.mark(BackupMark.newBuilder().setTimeline(timeline.id()).build());
         member.reach(1, "a");
         spool.begin(
                 timeline,

@@ -3,7 +3,6 @@ package io.garboard.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
-import io.garboard.core.membership.CommandFormat;
 import io.garboard.encryption.keyring.KeyringEditor;
 import io.garboard.encryption.local.LocalKeyFile;
 import io.garboard.encryption.member.KeyringAdminService;
@@ -95,10 +94,6 @@ final class ModelRun {
 
     void run() throws Exception {
         SteppedCluster first = newCluster(7, random.nextBoolean() ? 3 : 1);
-        if (!sharesStore && random.nextInt(3) == 0) {
-            // As during a rolling upgrade, which ends with the next restart.
-            first.commandFormat = CommandFormat.THIRD - 1;
-        }
         startEmpty(first).save();
         for (int i = 0; i < EVENTS; i++) {
             event(any(running));
@@ -183,7 +178,6 @@ final class ModelRun {
                 case 0, 1 -> {
                     cluster.kill();
                     cluster.settings = SteppedCluster.settings(any(PREFIXES), random.nextInt(4) == 0);
-                    cluster.commandFormat = CommandFormat.CURRENT.known();
                     site.start();
                 }
                 case 2, 3 -> admin.rotateDek();

@@ -3,7 +3,6 @@ package io.garboard.backup;
 import com.google.protobuf.ByteString;
 import io.garboard.core.cluster.ClusterMember;
 import io.garboard.core.command.EncryptionState;
-import io.garboard.core.membership.CommandFormat;
 import io.garboard.core.peer.LocalLinks;
 import io.garboard.core.service.Member;
 import io.garboard.core.service.RequestContext;
@@ -43,7 +42,6 @@ final class SteppedCluster {
 
     // Read when a member starts.
     EncryptionSettings settings = settings(List.of(), false);
-    int commandFormat = CommandFormat.CURRENT.known();
 
     long nanos;
 

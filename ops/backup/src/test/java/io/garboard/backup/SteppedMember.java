@@ -152,7 +152,7 @@ final class SteppedMember {
                 () -> 0,
                 network,
                 reason -> {},
-                new CommandFormat(cluster.commandFormat, CommandFormat.CURRENT.neededBy()));
+                CommandFormat.CURRENT);
         RaftMember member = RaftMember.start(
                 config,
                 environment,
