@@ -40,7 +40,9 @@ class ReleasedNamesTest {
                     .isFalse();
             for (String name : parts[1].split(" ", -1)) {
                 assertThat(check.exists(owner, name))
-                        .as("%s %s was released: deprecate it, but keep it", parts[0], name)
+                        .as(
+                                "%s %s is in the last release's manual: keep it, or give the upgrade step in the changelog",
+                                parts[0], name)
                         .isTrue();
             }
         }

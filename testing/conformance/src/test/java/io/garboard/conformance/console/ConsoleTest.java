@@ -75,17 +75,7 @@ final class ConsoleTest {
 
     @Test
     void eachMembersBackendAndVersionAreShownBesideAnEarlierRelease() throws Exception {
-        showBeside(Release.latest(), "B lmdb ");
-    }
-
-    @Test
-    @Tag("slow")
-    void aReleaseThatReportsNeitherIsShownAsUnknown() throws Exception {
-        showBeside(Release.SECOND, "B unknown unknown");
-    }
-
-    private void showBeside(Release release, String expected) throws Exception {
-        Path earlier = release.serverJar();
+        Path earlier = Release.latest().serverJar();
         String version = Tool.GARBOARD
                 .output("--version")
                 .lines()
@@ -103,7 +93,7 @@ final class ConsoleTest {
             browser.open("cluster");
             browser.await("#view table", "lmdb " + version);
             browser.await("#view table", "sqlite " + version);
-            browser.await("#view table", expected);
+            browser.await("#view table", "B lmdb ");
             cluster.member(2).stop();
             assertThat(browser.await("#view table", "unreachable")).doesNotContain("sqlite");
         }

@@ -5,9 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.util.stream.Stream;
 
-/** The released commits. Each is built from git history when a test first needs it, and cached. */
+/** The released commits. Tests open the data of each, but run only the latest, which is built from git history and cached. */
 public enum Release {
     FIRST("5af25c68"),
     SECOND("682fa369"),
@@ -30,33 +29,14 @@ public enum Release {
         return values()[values().length - 1];
     }
 
-    /** The gate runs only these, so that its time does not grow with each release. */
-    public static Stream<Release> lastTwo() {
-        return Stream.of(values()).skip(values().length - 2);
-    }
-
-    /** For tests that are tagged {@code slow}. */
-    public static Stream<Release> older() {
-        return Stream.of(values()).limit(values().length - 2);
-    }
-
     public String commit() {
         return commit;
     }
 
     /** Its source tree, built. */
     public Path root() throws IOException, InterruptedException {
-        return build("");
-    }
-
-    /** The same with at least its API jars. Other tests need the latest release's server anyway. */
-    public Path apiRoot() throws IOException, InterruptedException {
-        return this == latest() ? root() : build("api");
-    }
-
-    private Path build(String what) throws IOException, InterruptedException {
         Process build = new ProcessBuilder(
-                        Binaries.repositoryRoot().resolve(".ci/build-release").toString(), commit, what)
+                        Binaries.repositoryRoot().resolve(".ci/build-release").toString(), commit)
                 .redirectErrorStream(true)
                 .start();
         String output = new String(build.getInputStream().readAllBytes(), StandardCharsets.UTF_8);

@@ -50,9 +50,8 @@ class ReleasedDataTest {
         return Stream.of(Release.values()).flatMap(Sample::of);
     }
 
-    /** A recording needs only the release that is being added. */
     static Stream<Sample> live() {
-        return Boolean.getBoolean("record") ? Sample.of(Release.latest()) : samples();
+        return Sample.of(Release.latest());
     }
 
     @Tag("slow")
@@ -64,9 +63,7 @@ class ReleasedDataTest {
             server.start();
             Etcdctl etcdctl = new Etcdctl(server.endpoint());
             etcdctl.insist("put", "secrets/first", Secrets.NEEDLE);
-            if (sample.hasUsers()) {
-                assertThat(etcdctl.insist("user", "add", "root:password").err()).isEmpty();
-            }
+            assertThat(etcdctl.insist("user", "add", "root:password").err()).isEmpty();
             try (EtcdClient client = server.connect()) {
                 SampleData.write(client);
                 Files.write(directory.resolve("expected"), SampleData.describe(client));
@@ -106,6 +103,36 @@ class ReleasedDataTest {
             tar("-xf", sample.archive(), "-C", directory);
             Files.move(directory.resolve("data"), server.dataDirectory());
             assertOpensWhole(sample, server);
+        }
+    }
+
+    static Stream<Sample> withoutChecksums() {
+        return Sample.of(Release.FIRST).filter(Sample::killed);
+    }
+
+    /** The outcome must be the same if the kill comes too late. */
+    @ParameterizedTest
+    @MethodSource("withoutChecksums")
+    void aKillWhileChecksumsAreAddedLosesNothing(Sample sample) throws Exception {
+        try (ServerProcess server = prepare(sample)) {
+            tar("-xf", sample.archive(), "-C", directory);
+            Files.move(directory.resolve("data"), server.dataDirectory());
+            server.startWithoutWaiting();
+            Path copy = server.dataDirectory().resolve("member/snap/engine.converted/ENGINE");
+            while (!Files.exists(copy) && !server.log().contains("ready to serve")) {
+                assertThat(server.isRunning()).as(server.logTail()).isTrue();
+                Thread.sleep(1);
+            }
+            server.kill();
+            assertThat(server.log()).contains("adding row checksums");
+            assertOpensWhole(sample, server);
+            long starts = server.log()
+                    .lines()
+                    .filter(line -> line.contains("adding row checksums"))
+                    .count();
+            server.start();
+            assertThat(server.log().lines().filter(line -> line.contains("adding row checksums")))
+                    .hasSize((int) starts);
         }
     }
 

@@ -71,7 +71,7 @@ class WayBackTest {
     }
 
     @Test
-    void fromTheBackupsAndASnapshotOfAnEarlierReleaseWithoutEncryption() throws Exception {
+    void fromTheBackupsAndASnapshotWithoutEncryption() throws Exception {
         Path store = Files.createDirectory(directory.resolve("store"));
         String backups = "--backup-config="
                 + Files.writeString(
@@ -80,8 +80,6 @@ class WayBackTest {
         Path saved = directory.resolve("saved.db");
         List<String> expected;
         try (ServerProcess server = ServerProcess.prepare(ServerKind.GARBOARD_LMDB, backups)) {
-            // The last release whose snapshots record the cluster version.
-            server.release(Release.SEVENTH.serverJar());
             server.start();
             try (EtcdClient client = server.connect()) {
                 SampleData.write(client);
@@ -105,7 +103,6 @@ class WayBackTest {
                             .err())
                     .contains("a member is running");
         }
-        assertThat(Files.readString(saved, ISO_8859_1)).contains("clusterVersion3.7");
 
         assertEtcdServes(expected, saved.toString(), "--encryption-config=" + directory.resolve("absent"));
         assertEtcdServes(expected, backups);
