@@ -189,7 +189,7 @@ public final class KeyringAdminService {
         }
         List<String> unchecked = proposal.unchecked();
         replace(state, next, false);
-        // The key ID comes last, because the CLI of every release takes the rest of the message for it.
+        // The key ID comes last, because the CLI takes the rest of the message for it.
         String done = "the keyring is wrapped with key " + next.active().keyId();
         if (unchecked.isEmpty()) {
             LOG.info("{}", done);

@@ -57,7 +57,7 @@ public final class BackupCheck implements Check {
                 .max(Comparator.comparingLong(MemberHealth::getBackupSavedMillis))
                 .orElse(writer);
         writer = known;
-        // Skip the check if a member of an earlier release reports no health: it may be the backup writer.
+        // Skip the check while a member has not reported its health: it may be the backup writer.
         if (metrics.series(SAVED).isEmpty()
                 || all.stream().anyMatch(report -> report.health().isEmpty())) {
             return;

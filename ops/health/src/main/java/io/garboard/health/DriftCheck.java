@@ -12,7 +12,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
-/** Compares the members' clocks, versions and settings. Members of earlier releases report only their version. */
+/** Compares the members' clocks, versions and settings. */
 public record DriftCheck(Supplier<Map<String, MemberReport>> reportsByName) implements Check {
 
     /** The tolerated clock difference. It allows for a member's report being a few seconds old. */

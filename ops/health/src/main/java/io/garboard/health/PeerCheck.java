@@ -110,11 +110,6 @@ public final class PeerCheck implements Check {
                 // Suggest removing the member only if there is a leader, since a removal needs a quorum.
                 found.accept(down.withError(error).withNextStep(hasLeader ? step + removalAdvice(id) : step));
             }
-            MemberReport report = reports.getOrDefault(id, MemberReport.NONE);
-            // Members of earlier releases do not report their own slow disks, so check their fsync time here.
-            if (report.health().isEmpty() && report.fsyncMillis() > 100) {
-                found.accept(ProblemCode.DISK_SLOW.of(name + " has a slow disk").about(name));
-            }
         }
         for (List<Long> ends : BrokenLinks.among(reports)) {
             if (ends.contains(self) && names.keySet().containsAll(ends)) {

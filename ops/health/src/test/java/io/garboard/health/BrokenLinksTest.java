@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 class BrokenLinksTest {
 
     private static MemberReport without(Long... ids) {
-        return new MemberReport(new MemberSoftware("1", "lmdb"), 0, List.of(ids), ByteString.EMPTY);
+        return new MemberReport(new MemberSoftware("1", "lmdb"), List.of(ids), ByteString.EMPTY);
     }
 
     @Test
@@ -23,7 +23,7 @@ class BrokenLinksTest {
     }
 
     @Test
-    void aMemberThatIsDownIsNoBrokenLinkEvenBesideAnEarlierRelease() {
+    void aMemberThatIsDownIsNoBrokenLinkEvenBesideASilentOne() {
         assertThat(BrokenLinks.among(Map.of(1L, without(2L), 3L, without(2L)))).isEmpty();
         assertThat(BrokenLinks.among(Map.of(1L, without(2L), 3L, MemberReport.NONE)))
                 .isEmpty();

@@ -47,7 +47,6 @@ class ChecksTest {
     private static MemberReport report(MemberHealth.Builder health, Long... disconnected) {
         return new MemberReport(
                 new MemberSoftware("1", "lmdb"),
-                0,
                 List.of(disconnected),
                 health.build().toByteString());
     }
@@ -140,7 +139,7 @@ class ChecksTest {
         now = now.plus(Duration.ofMinutes(16));
         assertThat(codes(backups)).containsExactly("backup_late");
         reports.add(MemberReport.NONE);
-        assertThat(codes(backups)).as("beside an earlier release").isEmpty();
+        assertThat(codes(backups)).as("beside a member that has not reported").isEmpty();
     }
 
     private static List<String> seenByFirst(Map<Long, MemberReport> reports) {
@@ -172,7 +171,7 @@ class ChecksTest {
         assertThat(codes(drift)).isEmpty();
 
         MemberHealth odd = at(1).setClockMillis(61_000).addSettings(quota("8")).build();
-        reports.put("m2", new MemberReport(new MemberSoftware("2", "sqlite"), 0, List.of(), odd.toByteString()));
+        reports.put("m2", new MemberReport(new MemberSoftware("2", "sqlite"), List.of(), odd.toByteString()));
         List<Problem> found = new ArrayList<>();
         drift.run(found::add);
 

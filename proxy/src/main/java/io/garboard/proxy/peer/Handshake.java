@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Validates the headers of a peer request. The protocol version and the cluster ID must match, and the two members must
  * not stem from different bootstraps or restores. The request must be addressed to this member. The sender must not
- * have been removed, or have lost its data. Thread-safe.
+ * have been removed, have lost its data, or be too old. Thread-safe.
  */
 final class Handshake {
 
@@ -39,6 +39,10 @@ final class Handshake {
     static final String DUPLICATE_PROCESS =
             "another process has been connected as this member. If this lasts, one of the two runs on a"
                     + " copy of the other's disk: stop it. If the member has moved, run etcdctl member update";
+
+    /** Such a release may not know this cluster's commands. It is recognized by its lack of a process ID. */
+    static final String TOO_OLD = "one of the two members runs a release from before 0.5.0, which cannot run beside the"
+            + " other's. Stop all members, and start them all on the new release";
 
     private final PeerConfig config;
     private final PeerHandler handler;
@@ -104,6 +108,9 @@ final class Handshake {
         if (to != config.memberId() || from == config.memberId()) {
             return preconditionFailed("member ID mismatch: from " + Long.toHexString(from) + " to "
                     + Long.toHexString(to) + " (this is " + Long.toHexString(config.memberId()) + ")");
+        }
+        if (headers.path().startsWith(PeerProtocol.MESSAGES) && !headers.contains(PeerProtocol.PROCESS)) {
+            return preconditionFailed(TOO_OLD);
         }
         if (hasLostData(handler, from, headers)) {
             return new Refusal(HttpStatus.CONFLICT, DATA_LOST);

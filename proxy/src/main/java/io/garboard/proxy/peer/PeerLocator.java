@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Tracks which process represents one peer, and at which address. A process that runs on a copy of the peer's disk has
  * the same member ID, so three rules apply. A peer that has moved is followed to the address that it announces. While
- * one process is connected, others are refused, except those of older releases, which send no process ID. But the
+ * one process is connected, others are refused. But the
  * process at the address in the member list always displaces one at an announced address. Thread-safe.
  */
 final class PeerLocator {
@@ -44,7 +44,7 @@ final class PeerLocator {
         this.cloneAfterNanos = cloneAfterNanos;
     }
 
-    /** Records a connection to the peer's {@code process}: its random ID, or empty for an older release. */
+    /** Records a connection to the peer's {@code process}, which is its random ID. */
     synchronized void connected(String process, boolean atListedUrl) {
         connected = process;
         atAnnouncedUrl = !atListedUrl;
@@ -65,7 +65,7 @@ final class PeerLocator {
             return Verdict.ADMIT;
         } else if (announced.isEmpty()) {
             if (!atAnnouncedUrl) {
-                return process.isEmpty() ? Verdict.ADMIT : Verdict.REFUSE;
+                return Verdict.REFUSE;
             }
             addClone(movedTo);
             movedTo = List.of();

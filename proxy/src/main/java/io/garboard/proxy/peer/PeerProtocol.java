@@ -52,26 +52,20 @@ final class PeerProtocol {
 
     /**
      * Tells a stream's receiver that it has run before, according to the sender. Only a voter that knows a leader sends
-     * it, and only to a URL in the member list. Older releases omit it.
+     * it, and only to a URL in the member list.
      */
     static final AsciiString RECEIVER_IS_EXPECTED = AsciiString.cached("garboard-receiver-is-missed");
-
-    /**
-     * Sent along with {@link #RECEIVER_IS_EXPECTED} for an older release, which reads this header instead. Ignored on
-     * receipt, because that release also sends it without a leader.
-     */
-    static final AsciiString RECEIVER_HAS_RUN = AsciiString.cached("garboard-receiver-has-run");
 
     /** The peer URLs at which the sender of a status request asks to be added, separated by commas. */
     static final AsciiString JOIN_AT = AsciiString.cached("garboard-join-at");
 
-    /** The sender's random ID, new at each start, on a stream's request and response. Older releases omit it. */
+    /** The sender's random ID, new at each start, on a stream's request and response. */
     static final AsciiString PROCESS = AsciiString.cached("garboard-process");
 
     /** The advertised peer URLs of a stream's sender, if its entry in the member list has none of them. */
     static final AsciiString MOVED_TO = AsciiString.cached("garboard-moved-to");
 
-    /** The sender's {@code ClusterOrigin}, on a stream's request and response. Older releases omit it. */
+    /** The sender's {@code ClusterOrigin}, on a stream's request and response. */
     static final AsciiString ORIGIN = AsciiString.cached("garboard-origin");
 
     static final AsciiString SNAPSHOT_LEADER_TERM = AsciiString.cached("garboard-snapshot-leader-term");
@@ -90,7 +84,7 @@ final class PeerProtocol {
 
     /**
      * The nonce that a receiver sends unasked to show that data is still arriving, although no probe has come. On a
-     * slow link, probes can queue behind a large entry. Older releases ignore this nonce.
+     * slow link, probes can queue behind a large entry.
      */
     static final long PROGRESS_NONCE = 0;
 

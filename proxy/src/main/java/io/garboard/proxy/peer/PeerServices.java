@@ -93,7 +93,7 @@ final class PeerServices {
         return streams;
     }
 
-    /** Serves the status, or 404 if there is none, as an older release without this path would. */
+    /** Serves the status, or 404 if there is none. */
     static HttpResponse status(@Nullable ManagedStatus status) {
         return status == null ? notFound() : HttpResponse.of(HttpStatus.OK, MediaType.PROTOBUF, status.toByteArray());
     }

@@ -160,7 +160,7 @@ final class PeerStream implements StreamRequest.Owner {
             if (member.id() == memberId
                     && member.peerUrls().contains(url)
                     && context.handler().expectsMember(memberId)) {
-                builder.add(PeerProtocol.RECEIVER_IS_EXPECTED, "true").add(PeerProtocol.RECEIVER_HAS_RUN, "true");
+                builder.add(PeerProtocol.RECEIVER_IS_EXPECTED, "true");
             }
             if (member.id() == config.memberId()) {
                 builder.add(PeerProtocol.PEER_URLS, String.join(",", member.peerUrls()));
@@ -185,6 +185,11 @@ final class PeerStream implements StreamRequest.Owner {
             accepted.abort("the stream was closed or replaced");
             return;
         }
+        String process = headers.get(PeerProtocol.PROCESS);
+        if (process == null) {
+            accepted.abort(Handshake.TOO_OLD);
+            return;
+        }
         origin = Handshake.origin(headers);
         if (origin.conflictsWith(context.handler().origin())) {
             accepted.abort(Handshake.ORIGIN_MISMATCH);
@@ -201,7 +206,7 @@ final class PeerStream implements StreamRequest.Owner {
         queue.open();
         PeerConnection opened = connection;
         if (opened != null && endpoint != null) {
-            owner.up(this, opened, endpoint, headers.get(PeerProtocol.PROCESS, ""));
+            owner.up(this, opened, endpoint, process);
         }
         timer = loop.scheduleWithFixedDelay(
                 Supervisor.supervised("peer-probe", this::probe),

@@ -36,8 +36,9 @@ class HandshakeTest {
     }
 
     private AggregatedHttpResponse post(String path, UnaryOperator<RequestHeadersBuilder> change) {
-        RequestHeadersBuilder headers =
-                PeerProtocol.request(TestPeer.CLUSTER, 1, 2, path).scheme("http");
+        RequestHeadersBuilder headers = PeerProtocol.request(TestPeer.CLUSTER, 1, 2, path)
+                .add(PeerProtocol.PROCESS, "p")
+                .scheme("http");
         return WebClient.of(two.url())
                 .execute(change.apply(headers).build())
                 .aggregate()
@@ -70,6 +71,15 @@ class HandshakeTest {
         refused(headers -> headers.set(PeerProtocol.FROM, "2"), HttpStatus.PRECONDITION_FAILED, "member ID mismatch");
         refused(headers -> headers.removeAndThen(PeerProtocol.FROM), HttpStatus.BAD_REQUEST, "sender");
         refused(headers -> headers.set(PeerProtocol.CLUSTER, "zz"), HttpStatus.BAD_REQUEST, "cluster");
+    }
+
+    @Test
+    void aReleaseWithoutAProcessIdGetsNoStream() {
+        for (StreamKind kind : StreamKind.values()) {
+            AggregatedHttpResponse response = post(kind.path(), headers -> headers.removeAndThen(PeerProtocol.PROCESS));
+            assertThat(response.status()).isEqualTo(HttpStatus.PRECONDITION_FAILED);
+            assertThat(response.contentUtf8()).contains("Stop all members");
+        }
     }
 
     @Test

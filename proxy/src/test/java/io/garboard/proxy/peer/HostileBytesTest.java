@@ -133,6 +133,7 @@ class HostileBytesTest {
             one.awaitActive(2);
             HttpRequestWriter request =
                     HttpRequest.streaming(PeerProtocol.request(TestPeer.CLUSTER, 7, 2, StreamKind.BULK.path())
+                            .add(PeerProtocol.PROCESS, "p")
                             .build());
             HttpResponse response =
                     WebClient.of(two.url().replace("http:", "h2c:")).execute(request);
@@ -154,6 +155,7 @@ class HostileBytesTest {
             one.awaitActive(2);
             HttpRequestWriter request =
                     HttpRequest.streaming(PeerProtocol.request(TestPeer.CLUSTER, 1, 2, StreamKind.CONTROL.path())
+                            .add(PeerProtocol.PROCESS, "p")
                             .build());
             HttpResponse response =
                     WebClient.of(two.url().replace("http:", "h2c:")).execute(request);

@@ -113,7 +113,8 @@ final class CommandExecutor {
             case MEMBER_ATTRIBUTES -> attributes(command.getMemberAttributes());
             case CLUSTER_VERSION -> {
                 ClusterVersion agreed = command.getClusterVersion();
-                if (members.commandFormat() < CommandFormat.THIRD && agreed.getCommandFormat() >= CommandFormat.THIRD) {
+                if (members.commandFormat() < CommandFormat.BACKUP_MARKS
+                        && agreed.getCommandFormat() >= CommandFormat.BACKUP_MARKS) {
                     // Older command formats cannot record backups, so any stored backup lineage came from a restore.
                     // Mark it as restored, which an older release may not have done.
                     lineage.markRestored();

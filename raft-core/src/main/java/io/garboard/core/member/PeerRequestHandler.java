@@ -302,7 +302,6 @@ final class PeerRequestHandler implements PeerHandler {
                         .setGarboardVersion(software.version())
                         .setEngine(software.backend())
                         .setHealth(health)
-                        .setFsyncMillis(node.fsyncMillis())
                         .addAllDisconnectedIds(services.links().disconnected())
                         .setDefragmenting(services.space().turns.isBusy())
                         .setCommandFormat(knownFormat))

@@ -50,7 +50,7 @@ public final class ClusterMembership {
     private volatile ClusterOrigin origin = ClusterOrigin.UNKNOWN;
     private volatile String clusterVersion = "";
     private volatile String downgradeTarget = "";
-    private volatile int commandFormat = CommandFormat.FIRST;
+    private volatile int commandFormat = CommandFormat.NONE_AGREED;
 
     /** @param knownFormat the highest {@link CommandFormat} that this release knows */
     public ClusterMembership(RowWriter rows, int knownFormat) {
@@ -65,8 +65,9 @@ public final class ClusterMembership {
      */
     public void load(ReadView view) throws StorageException {
         byte[] format = view.get(Tables.CLUSTER, COMMAND_FORMAT_KEY);
-        int agreed =
-                format == null ? CommandFormat.FIRST : Integer.parseInt(new String(format, StandardCharsets.US_ASCII));
+        int agreed = format == null
+                ? CommandFormat.NONE_AGREED
+                : Integer.parseInt(new String(format, StandardCharsets.US_ASCII));
         if (agreed > knownFormat) {
             throw new StorageException(StorageException.Kind.REFUSED, laterFormat(agreed));
         }
@@ -119,7 +120,7 @@ public final class ClusterMembership {
     /**
      * Sets the random nonce that identifies this cluster's bootstrap, unless it is set or a member has started or been
      * removed. Call on the apply loop, before listing a member as started. The nonce comes from that member's log entry
-     * and needs no command of its own, so this works while members are down or run an earlier release.
+     * and needs no command of its own, so this works while members are down.
      */
     public void initOriginNonce(long entryNonce) {
         if (origin.nonce() == 0 && removed.isEmpty() && members.stream().noneMatch(ClusterMember::isStarted)) {

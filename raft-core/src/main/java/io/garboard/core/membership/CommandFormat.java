@@ -2,7 +2,6 @@ package io.garboard.core.membership;
 
 import com.google.protobuf.MessageLite;
 import io.garboard.core.command.Command;
-import io.garboard.core.encryption.rules.KeyPrefixes;
 import java.util.function.ToIntFunction;
 
 /**
@@ -12,47 +11,24 @@ import java.util.function.ToIntFunction;
  * all members support, and never decreases. A release that does not support it refuses to start.
  *
  * @param known the highest format that this release supports
- * @param neededBy returns the lowest format that includes a {@link Command} or a
+ * @param neededBy returns the lowest format, from {@link #BASE} on, that includes a {@link Command} or a
  *     {@link io.garboard.core.command.MembershipChange}; thread-safe
  */
 public record CommandFormat(int known, ToIntFunction<MessageLite> neededBy) {
 
-    /** The command format that every release supports. */
-    public static final int FIRST = 1;
-
-    /** The command format that adds users, roles and downgrades. */
-    private static final int SECOND = 2;
+    /** The format of a cluster that has not agreed on one yet. Old logs must go on being applied with this meaning. */
+    public static final int NONE_AGREED = 1;
 
     /** The command format that adds the {@code BackupMark} command. */
-    public static final int THIRD = 3;
+    public static final int BACKUP_MARKS = 3;
 
-    /** The command format that adds prefix quotas and the reserve above the storage quota. */
-    public static final int FOURTH = 4;
+    /** The format of 0.5.0. Every member that may take part supports it, so its commands need no agreement. */
+    public static final int BASE = 5;
 
-    /** The command format that adds wildcards in encrypted prefixes. */
-    public static final int FIFTH = 5;
+    public static final CommandFormat CURRENT = new CommandFormat(BASE, entry -> BASE);
 
-    public static final CommandFormat CURRENT = new CommandFormat(FIFTH, CommandFormat::formatOf);
-
-    private static int formatOf(MessageLite entry) {
-        if (entry instanceof Command command
-                && command.hasEncryptionChange()
-                && command.getEncryptionChange().getSecretPrefixesList().stream()
-                        .anyMatch(KeyPrefixes::hasWildcard)) {
-            return FIFTH;
-        }
-        if (entry instanceof Command command
-                && (command.hasQuotaAlarm() || command.hasQuotaAlarmClear() || command.hasPrefixQuotas())) {
-            return FOURTH;
-        }
-        if (entry instanceof Command command && command.hasBackupMark()) {
-            return THIRD;
-        }
-        boolean isNew = entry instanceof Command command
-                && (command.hasAuthChange()
-                        || command.hasAuthToken()
-                        || command.hasDowngrade()
-                        || !command.getUser().isEmpty());
-        return isNew ? SECOND : FIRST;
+    /** Whether the command or membership change may be proposed in a cluster that has agreed on this format. */
+    public boolean allows(MessageLite entry, int agreed) {
+        return neededBy.applyAsInt(entry) <= Math.max(BASE, agreed);
     }
 }

@@ -12,7 +12,7 @@ public interface PeerDirectory {
      * One member's description of its cluster.
      *
      * @param members all members, as applied by the responding member
-     * @param progress null if that member has never had an entry from an elected leader, or runs an earlier release
+     * @param progress null if that member has never had an entry from an elected leader
      */
     record RemoteCluster(
             long clusterId,

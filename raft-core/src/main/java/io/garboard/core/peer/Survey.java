@@ -75,7 +75,8 @@ public record Survey(
      * members that restored different snapshots have the same applied index.
      */
     public static ManagedStatus newest(List<ManagedStatus> statuses) {
-        // Earlier releases report no revision.
+        // A status has no handshake to refuse a release that reports no revision. Its data must not pass for the
+        // oldest.
         boolean comparable = statuses.stream().allMatch(each -> each.getRevision() > 0 || each.getAppliedIndex() == 0);
         return Collections.max(
                 statuses,

@@ -64,7 +64,7 @@ final class SnapshotBuilder {
             throws IOException, StorageException {
         BackendLoader loader = new BackendLoader(backend, Runnable::run);
         RowDecoder rows = new RowDecoder((table, key, value) -> {
-            // Skip rows that belong only to the sending member. A sender on an older release may include them.
+            // Skip rows that belong only to the sending member.
             if (!LocalRows.contains(table, key)) {
                 loader.put(table, key, value);
             }

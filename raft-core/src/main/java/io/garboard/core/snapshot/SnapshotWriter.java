@@ -67,7 +67,7 @@ final class SnapshotWriter {
             try (RowCursor cursor = view.view().scan(next, new byte[0], null)) {
                 while (cursor.next()) {
                     if (LocalRows.contains(next, cursor.key())) {
-                        // Omit member-local rows: a receiver on Garboard's first release would store them as its own.
+                        // Member-local rows must not travel.
                         continue;
                     }
                     row(cursor.key(), cursor.value());

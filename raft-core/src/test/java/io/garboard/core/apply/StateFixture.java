@@ -112,7 +112,7 @@ final class StateFixture {
                         threads, threads::nanoTime, DurationObserver.NONE, (failure, attempts) -> Decision.STOP));
         lessor = new Lessor(LessorConfig.of(1000), threads::nanoTime, () -> 1);
         auth = new AuthStore(new SimpleTokens(Long.MAX_VALUE, threads::nanoTime));
-        members = new ClusterMembership(storage, CommandFormat.FIRST);
+        members = new ClusterMembership(storage, CommandFormat.BASE);
         try (BackendView view = storage.openBackendView()) {
             lessor.load(view.view());
             alarms.load(view.view());

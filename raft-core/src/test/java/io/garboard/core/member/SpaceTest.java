@@ -8,7 +8,6 @@ import io.garboard.core.command.PrefixQuota;
 import io.garboard.core.command.PrefixQuotas;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.member.state.EtcdVersion;
-import io.garboard.core.membership.CommandFormat;
 import io.garboard.core.quota.QuotaStore;
 import io.garboard.core.quota.SpaceConfig;
 import io.garboard.core.service.KubernetesPrefixes;
@@ -369,22 +368,6 @@ class SpaceTest {
         assertThat(puts(member, NODE_LEASE, 1)).isFalse();
         alarm(member, AlarmAction.DEACTIVATE, operators);
         assertThat(puts(member, NODE_LEASE, 1)).isTrue();
-    }
-
-    @Test
-    void noPlainAlarmIsRaisedBeforeAnyFormatIsAgreed() throws Exception {
-        cluster = TestCluster.of(1, directory, settings -> settings, member -> {
-            member.quotaBytes = QUOTA;
-            member.commands = new CommandFormat(CommandFormat.FIRST, CommandFormat.CURRENT.neededBy());
-        });
-        TestMember member = cluster.leader();
-        fill(member, i -> REPORTS + "a/" + i, 4_000);
-
-        member.stop();
-        member.commands = CommandFormat.CURRENT;
-        cluster.restart(member);
-        Eventually.holds("the reserve is in force", () -> puts(member, NODE_LEASE, 10_000));
-        assertThat(fill(member, i -> REPORTS + "a/new" + i, 4_000)).isLessThan(30);
     }
 
     @Test

@@ -100,7 +100,7 @@ final class KeyringCommand {
         return new LocalKeyFile(path, new SecureRandom(), InstantSource.system());
     }
 
-    /** Extracts a value from a rotation's text response, whose wording is the same in every release. */
+    /** Extracts a value from a rotation's text response. */
     private static String field(String response, String pattern) throws IOException {
         Matcher matcher = Pattern.compile(pattern, Pattern.DOTALL).matcher(response);
         if (!matcher.find()) {

@@ -84,23 +84,17 @@ public record StatusReport(OverviewResponse overview, Map<String, String> failur
     }
 
     private void print(Finding problem, Output output) {
-        // Members of earlier releases report problems without a code.
-        boolean coded = !problem.getCode().isEmpty();
         output.line("");
-        output.line(severity(problem).toUpperCase(Locale.ROOT)
-                + (coded
-                        ? " " + problem.getCode() + ", for " + Facts.age(now.toEpochMilli() - problem.getSinceMillis())
-                                + ", reported by " + String.join(", ", problem.getReportedByList())
-                        : ""));
+        output.line(severity(problem).toUpperCase(Locale.ROOT) + " " + problem.getCode() + ", for "
+                + Facts.age(now.toEpochMilli() - problem.getSinceMillis()) + ", reported by "
+                + String.join(", ", problem.getReportedByList()));
         output.line("  " + problem.getText());
         if (!problem.getError().isEmpty()) {
             output.line("  Last error: " + problem.getError());
         }
         output.line("  Next: " + problem.getAdvice());
-        if (coded) {
-            output.line("  See: docs/" + problem.getRunbook()
-                    + (problem.getCommand().isEmpty() ? "" : ", and " + problem.getCommand()));
-        }
+        output.line("  See: docs/" + problem.getRunbook()
+                + (problem.getCommand().isEmpty() ? "" : ", and " + problem.getCommand()));
     }
 
     private static String role(MemberOverview member) {
@@ -117,7 +111,7 @@ public record StatusReport(OverviewResponse overview, Map<String, String> failur
         if (!overview.getClusterId().isEmpty()) {
             json.put("cluster", overview.getClusterId());
         }
-        if (overview.getListsProblems()) {
+        if (!overview.getPartial()) {
             json.put("encrypted", overview.getEncrypted())
                     .put("quotaUsedBytes", overview.getQuotaUsedBytes())
                     .put("quotaBytes", overview.getQuotaBytes());

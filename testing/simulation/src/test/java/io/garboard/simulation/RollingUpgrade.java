@@ -19,8 +19,8 @@ import java.util.SplittableRandom;
  */
 final class RollingUpgrade {
 
-    private static final int NEXT = 2;
-    private static final CommandFormat OLD = new CommandFormat(CommandFormat.FIRST, RollingUpgrade::formatOf);
+    private static final int NEXT = CommandFormat.BASE + 1;
+    private static final CommandFormat OLD = new CommandFormat(CommandFormat.BASE, RollingUpgrade::formatOf);
     private static final CommandFormat NEW = new CommandFormat(NEXT, RollingUpgrade::formatOf);
 
     private final Simulation simulation;
@@ -37,7 +37,7 @@ final class RollingUpgrade {
     }
 
     private static int formatOf(MessageLite entry) {
-        return entry instanceof Command command && command.hasCompaction() ? NEXT : CommandFormat.FIRST;
+        return entry instanceof Command command && command.hasCompaction() ? NEXT : CommandFormat.BASE;
     }
 
     /** Goes on as long as there are faults, whenever all members are well. */

@@ -72,8 +72,8 @@ public interface EncryptionService {
     void describe(Supplier<PeerEncryptionResponse> own);
 
     /**
-     * Collects the encryption status of every member, including this one. A member that is unreachable, starting or too
-     * old to support the request has a null response. A proxy blocks to read the statuses, and throws if that fails.
+     * Collects the encryption status of every member, including this one. A member that is unreachable or
+     * starting has a null response. A proxy blocks to read the statuses, and throws if that fails.
      *
      * @param done called once with the statuses, on any thread; must not block
      */
@@ -91,7 +91,7 @@ public interface EncryptionService {
      * One member's result in a poll of the encryption status.
      *
      * @param self whether this is the member that polled
-     * @param response null if the member is unreachable, still starting, or too old to support the request
+     * @param response null if the member is unreachable or still starting
      */
     record MemberResponse(
             ClusterMember member, boolean self, @Nullable PeerEncryptionResponse response) {

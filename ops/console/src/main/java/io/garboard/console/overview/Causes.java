@@ -111,12 +111,10 @@ final class Causes {
                 .orElse(LinkError.Kind.OTHER);
     }
 
-    /** Whether the finding says that one of these members is down. Older releases name it only in the text. */
+    /** Whether the finding says that one of these members is down. */
     private static boolean isDown(Finding finding, Set<String> names) {
         return (is(finding, ProblemCode.MEMBER_DOWN) || is(finding, ProblemCode.LEARNER_DOWN))
-                && (finding.getSubject().isEmpty()
-                        ? names.stream().anyMatch(name -> finding.getText().startsWith(name + " is unreachable at "))
-                        : names.contains(finding.getSubject()));
+                && names.contains(finding.getSubject());
     }
 
     private static boolean is(Finding finding, ProblemCode code) {

@@ -19,6 +19,7 @@ class CausesTest {
                 .setCode(code)
                 .setUrgent(true)
                 .setText(text)
+                .setSubject(code.equals("member_down") ? text.substring(0, text.indexOf(' ')) : "")
                 .setAdvice("Start it.")
                 .setError(errorKind.isEmpty() ? "" : "error " + errorKind)
                 .setErrorKind(errorKind)

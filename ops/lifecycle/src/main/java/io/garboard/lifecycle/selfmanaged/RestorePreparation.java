@@ -58,8 +58,7 @@ public final class RestorePreparation {
     /** Whether the peer has prepared this restore. Compares the values too, as a corrected setting may keep its id. */
     public static boolean isPreparedFor(ClusterGoal.Restore restore, ManagedStatus peer) {
         return peer.getRestoreId().equals(restore.id())
-                && (peer.getRestoreValues().isEmpty()
-                        || peer.getRestoreValues().equals(restore.values().marker()));
+                && peer.getRestoreValues().equals(restore.values().marker());
     }
 
     private static ManagedStatus.Builder announcement(ClusterGoal.Restore restore) {

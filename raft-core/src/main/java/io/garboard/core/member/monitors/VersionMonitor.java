@@ -27,8 +27,8 @@ import org.slf4j.LoggerFactory;
 /**
  * On the leader, decides the cluster version: it rises to the members' lowest major.minor, and falls only in a
  * downgrade. Also decides the highest {@link CommandFormat} that all members support. While a member does not respond,
- * an existing version is kept, and a cluster without one gets the minimum. A newly restored cluster instead decides
- * from the responses that it has. Thread-safe.
+ * an existing version is kept, and a cluster without one gets the minimum. The format is at least
+ * {@link CommandFormat#BASE} in any case. Thread-safe.
  *
  * <p>Source: etcd's {@code server/etcdserver/version/monitor.go}.
  */
@@ -78,21 +78,14 @@ public final class VersionMonitor {
                     .setCommandFormat(knownFormat)
                     .build());
             responses.values().forEach(response -> versions.add(response.getVersion()));
-            if (responses.size() == others.size() || isNewlyRestored()) {
+            if (responses.size() == others.size()) {
                 decide(versions, leadership.term());
-            } else if (members.clusterVersion().isEmpty()) {
-                proposeVersion(EtcdVersion.LOWEST_CLUSTER, CommandFormat.FIRST, leadership.term());
+            } else {
+                String known = members.clusterVersion();
+                proposeVersion(
+                        known.isEmpty() ? EtcdVersion.LOWEST_CLUSTER : known, CommandFormat.BASE, leadership.term());
             }
         });
-    }
-
-    /**
-     * Returns whether the cluster was restored and is still at the first command format. The leader then does not wait
-     * for absent members: the data may have auth enabled, and that format cannot carry a user, so all writes would fail
-     * meanwhile. An absent member whose release lacks the agreed format later refuses to start.
-     */
-    private boolean isNewlyRestored() {
-        return members.origin().restoreDigest() != 0 && members.commandFormat() == CommandFormat.FIRST;
     }
 
     /**
@@ -136,9 +129,9 @@ public final class VersionMonitor {
 
     private static int lowestFormat(List<PeerVersionResponse> members) {
         return members.stream()
-                .mapToInt(member -> Math.max(CommandFormat.FIRST, member.getCommandFormat()))
+                .mapToInt(member -> Math.max(CommandFormat.BASE, member.getCommandFormat()))
                 .min()
-                .orElse(CommandFormat.FIRST);
+                .orElseThrow();
     }
 
     private void proposeVersion(String version, int format, long term) {
@@ -147,7 +140,6 @@ public final class VersionMonitor {
                     .setVersion(version)
                     .setCommandFormat(format)
                     .build();
-            // Propose without a user, since carrying one requires the command format that is being agreed here.
             proposals.proposeAnonymously(
                     RequestContext.INTERNAL,
                     Command.newBuilder()

@@ -104,8 +104,7 @@ public final class CommitMonitor {
         List<Long> starved = responses.keySet().stream()
                 .filter(id -> {
                     LogPosition end = logEnd(responses, id);
-                    // The index is 0 for an earlier release, which does not report the end of its log.
-                    return end.index() > 0 && (end.term() < term || end.index() <= commitIndex);
+                    return end.term() < term || end.index() <= commitIndex;
                 })
                 .sorted(Comparator.<Long>comparingLong(
                                 id -> logEnd(responses, id).term())

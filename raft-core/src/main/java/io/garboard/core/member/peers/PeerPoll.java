@@ -96,7 +96,6 @@ public final class PeerPoll {
     private static MemberReport report(PeerVersionResponse version) {
         return new MemberReport(
                 new MemberSoftware(version.getGarboardVersion(), version.getEngine()),
-                version.getFsyncMillis(),
                 version.getDisconnectedIdsList(),
                 version.getHealth());
     }

@@ -75,7 +75,7 @@ public record PeerPositionPoll(
     private PeerProgress progressIn(RemoteCluster response, ClusterMember member) throws IOException {
         PeerProgress progress = response.progress();
         if (progress == null) {
-            throw new IOException("it has no data, or runs an earlier release");
+            throw new IOException("it has no data");
         }
         if (response.clusterId() != self.clusterId()
                 || progress.memberId() != member.id()

@@ -54,8 +54,8 @@ public final class MemberServices {
         proposals = new Proposals(
                 node,
                 state.timer(),
-                command -> environment.commands().neededBy().applyAsInt(command)
-                        <= state.members().commandFormat(),
+                command ->
+                        environment.commands().allows(command, state.members().commandFormat()),
                 state.authorization());
         reads = new ReadThreads(
                 environment.threads(), config.readThreads(), state.responses(), environment.nanoClock(), faults);

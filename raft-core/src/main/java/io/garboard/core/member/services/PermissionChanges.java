@@ -21,7 +21,7 @@ import java.util.Objects;
  *
  * <p>A role that was imported from etcd can hold a range several times, while a command changes only the first copy.
  * Further commands remove the others before the client gets its response. Applying a command must stay as it is, to
- * agree with older members and existing WAL entries.
+ * agree with existing WAL entries.
  */
 final class PermissionChanges {
 

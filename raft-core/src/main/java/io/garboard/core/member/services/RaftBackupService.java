@@ -53,7 +53,7 @@ final class RaftBackupService implements BackupService {
 
     @Override
     public boolean canMark() {
-        return state.members().commandFormat() >= CommandFormat.THIRD;
+        return state.members().commandFormat() >= CommandFormat.BACKUP_MARKS;
     }
 
     @Override

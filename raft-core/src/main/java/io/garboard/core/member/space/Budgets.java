@@ -2,8 +2,6 @@ package io.garboard.core.member.space;
 
 import com.google.protobuf.ByteString;
 import io.garboard.core.command.PrefixQuotas;
-import io.garboard.core.command.QuotaAlarm;
-import io.garboard.core.command.Restriction;
 import io.garboard.core.member.state.MemberState;
 import io.garboard.core.quota.Limits;
 import io.garboard.core.quota.MemoryLimit;
@@ -102,12 +100,7 @@ public final class Budgets {
     }
 
     public List<WriteRefusal> refusals() {
-        QuotaAlarm alarm = state.quotas().alarm();
-        // An earlier release lists the refused resources in the alarm's restrictions, so report those too.
-        Stream<WriteRefusal> restricted = (alarm == null ? List.<Restriction>of() : alarm.getRestrictionsList())
-                .stream().map(each -> new WriteRefusal(Cause.QUOTA, "", each.getResource(), "", "", each.getUpdates()));
-        return Stream.concat(restricted, all().flatMap(budget -> budget.refusals().stream()))
-                .toList();
+        return all().flatMap(budget -> budget.refusals().stream()).toList();
     }
 
     /** Returns the bytes of the quota that compacting all history would free, as last measured. */

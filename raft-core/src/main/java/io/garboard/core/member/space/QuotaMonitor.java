@@ -10,7 +10,6 @@ import io.garboard.core.error.EtcdError;
 import io.garboard.core.member.state.MemberConfig;
 import io.garboard.core.member.state.MemberState;
 import io.garboard.core.member.state.Proposals;
-import io.garboard.core.membership.CommandFormat;
 import io.garboard.core.mvcc.KeyRange;
 import io.garboard.core.node.Leadership;
 import io.garboard.core.quota.GrowthTracker.Review;
@@ -119,20 +118,12 @@ public final class QuotaMonitor implements BudgetMonitor.Meter {
     }
 
     /**
-     * Raises the NOSPACE alarm, and succeeds if writes may now use the reserve above the quota. Without a usable
-     * reserve, fails the callback with NO_SPACE. The alarm may be postponed until the members' releases are known.
+     * Raises the NOSPACE alarm, and succeeds if writes may now use the reserve above the quota. Without a
+     * reserve, fails the callback with NO_SPACE.
      */
     void raise(ResponseCallback<Boolean> callback) {
-        boolean hasReserve = config.reservePercent() > 0;
-        if (hasReserve && clusterSupportsReserve()) {
+        if (config.reservePercent() > 0) {
             raise.request(callback);
-            return;
-        }
-        if (hasReserve && state.members().commandFormat() == CommandFormat.FIRST) {
-            // Until a command format is agreed, as just after a restore, an alarm could not clear itself. Raise none.
-            LOG.warn(
-                    "quota exceeded, refusing all puts until every member has reported its release: start all members");
-            callback.fail(EtcdError.NO_SPACE);
             return;
         }
         if (!proposing.get()) {
@@ -140,10 +131,6 @@ public final class QuotaMonitor implements BudgetMonitor.Meter {
         }
         proposeIfIdle(Command.newBuilder().setAlarm(QuotaStore.noSpace(AlarmRequest.AlarmAction.ACTIVATE, memberId)));
         callback.fail(EtcdError.NO_SPACE);
-    }
-
-    private boolean clusterSupportsReserve() {
-        return state.members().commandFormat() >= CommandFormat.FOURTH;
     }
 
     private void proposeAlarm(ResponseCallback<ResponseHeader> done) {
@@ -177,16 +164,12 @@ public final class QuotaMonitor implements BudgetMonitor.Meter {
             lastHighNanos = nowNanos;
         }
         Leadership leadership = proposals.node().leadership();
-        if (!leadership.isLeader() || !clusterSupportsReserve()) {
+        if (!leadership.isLeader()) {
             return;
         }
         QuotaAlarm alarm = state.quotas().alarm();
-        // Members at command format 4 read only the alarm's restrictions, not its list of offenders, so keep the
-        // restrictions until all members are upgraded.
-        if (alarm != null
-                && alarm.getRestrictionsCount() > 0
-                && state.members().commandFormat() >= CommandFormat.FIFTH
-                && !state.quotas().hasOtherAlarm()) {
+        // An alarm that was stored at command format 4 has restrictions, whose job the offenders have taken over.
+        if (alarm != null && alarm.getRestrictionsCount() > 0 && !state.quotas().hasOtherAlarm()) {
             proposeIfIdle(Command.newBuilder()
                     .setQuotaAlarm(alarm.toBuilder().clearMemberId().clearRestrictions()));
         } else if (!state.quotas().prefixQuotas().equals(config.prefixQuotas())) {

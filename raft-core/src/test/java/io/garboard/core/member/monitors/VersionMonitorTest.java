@@ -9,11 +9,8 @@ import io.garboard.core.cluster.ClusterMember;
 import io.garboard.core.command.ClusterVersion;
 import io.garboard.core.command.Command;
 import io.garboard.core.command.Downgrade;
-import io.garboard.core.datadir.DataDir;
-import io.garboard.core.datadir.MemoryBackends;
 import io.garboard.core.member.FakeNode;
 import io.garboard.core.member.NoRows;
-import io.garboard.core.member.bootstrap.LogBootstrap;
 import io.garboard.core.member.state.Proposals;
 import io.garboard.core.member.state.RequestTimer;
 import io.garboard.core.membership.ClusterMembership;
@@ -31,21 +28,17 @@ import io.garboard.core.peer.wire.PeerRequest;
 import io.garboard.core.peer.wire.PeerResponse;
 import io.garboard.core.peer.wire.PeerVersionResponse;
 import io.garboard.core.raft.Message;
-import io.garboard.core.wal.FaultDisk;
-import io.garboard.spi.storage.ReadView;
-import io.garboard.spi.storage.StateMachineStorage;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A leader of etcd's version 3.7.1, which knows commands up to format 2, and one other member. */
+/** A leader of etcd's version 3.7.1, which knows the commands of two later formats, and one other member. */
 class VersionMonitorTest {
 
-    private static final int FORMAT = 2;
+    private static final int FORMAT = CommandFormat.BASE + 2;
 
     private final FakeNode node = new FakeNode();
     private final OtherMember other = new OtherMember();
@@ -56,7 +49,7 @@ class VersionMonitorTest {
         Proposals proposals = new Proposals(
                 node,
                 new RequestTimer(() -> 0, OperationObserver.NONE),
-                entry -> CommandFormat.CURRENT.neededBy().applyAsInt(entry) <= members.commandFormat(),
+                entry -> CommandFormat.CURRENT.allows(entry, members.commandFormat()),
                 authorization);
         return new VersionMonitor(proposals, other, members, 1, FORMAT, 1000);
     }
@@ -91,20 +84,19 @@ class VersionMonitorTest {
     }
 
     @Test
-    void aRestoredClusterAgreesWithoutTheMemberThatIsDown() throws Exception {
-        try (StateMachineStorage backend =
-                new MemoryBackends().of(DataDir.of(new FaultDisk(), Path.of("/data"), null))) {
-            LogBootstrap.initializeRestored(backend);
-            try (ReadView view = backend.openReadView()) {
-                members.load(view);
-            }
-        }
-        addMembers();
+    void aNewClusterGetsTheBaseFormatWithoutTheMemberThatIsDown() throws Exception {
         other.server = "";
-
         check();
+        assertThat(members.commandFormat()).isEqualTo(CommandFormat.BASE);
+    }
 
-        assertThat(members.commandFormat()).isEqualTo(FORMAT);
+    @Test
+    void soDoesAnOldOneWhichKeepsItsVersion() throws Exception {
+        members.agree("3.6.0", 2);
+        other.server = "";
+        check();
+        assertThat(members.commandFormat()).isEqualTo(CommandFormat.BASE);
+        assertThat(members.clusterVersion()).isEqualTo("3.6.0");
     }
 
     @Test
@@ -113,17 +105,17 @@ class VersionMonitorTest {
         check();
         assertThat(members.clusterVersion()).isEqualTo("3.0.0");
         other.server = "3.6.4";
-        other.format = 1;
+        other.format = FORMAT - 1;
         check();
         assertThat(members.clusterVersion()).isEqualTo("3.6.0");
-        assertThat(members.commandFormat()).isEqualTo(1);
+        assertThat(members.commandFormat()).isEqualTo(FORMAT - 1);
         other.server = "";
         assertThat(check()).isEmpty();
         other.server = "3.7.0";
-        other.format = 2;
+        other.format = FORMAT;
         check();
         assertThat(members.clusterVersion()).isEqualTo("3.7.0");
-        assertThat(members.commandFormat()).isEqualTo(2);
+        assertThat(members.commandFormat()).isEqualTo(FORMAT);
         assertThat(check()).isEmpty();
     }
 
@@ -144,7 +136,7 @@ class VersionMonitorTest {
         other.server = "3.7.1";
         check();
         assertThat(members.clusterVersion()).isEqualTo("3.6.0");
-        assertThat(members.commandFormat()).as("the log's language stays").isEqualTo(2);
+        assertThat(members.commandFormat()).as("the log's language stays").isEqualTo(FORMAT);
         assertThat(check()).isEmpty();
         members.downgrade("");
         check();

@@ -44,8 +44,5 @@ class CommitMonitorTest {
     @Test
     void unelectableMemberIsNotChosenAsSuccessor() {
         assertThat(successor(Map.of(2L, log(100, 5, 2L), 3L, log(100, 5, 3L)))).isZero();
-        assertThat(successor(Map.of(2L, log(100, 5, 2L, 3L), 3L, log(0, 0, 2L, 3L))))
-                .as("beside an earlier release")
-                .isZero();
     }
 }

@@ -25,7 +25,7 @@ class PeerAddressesTest {
     private static final PeerAddress STRANGER = new PeerAddress(3, List.of("http://three:1"));
 
     private final Told network = new Told();
-    private final ClusterMembership cluster = new ClusterMembership(new NoRows(), CommandFormat.FIRST);
+    private final ClusterMembership cluster = new ClusterMembership(new NoRows(), CommandFormat.BASE);
     private final PeerAddresses addresses = new PeerAddresses(
             network, cluster, 1, ClusterSettings.bootstrap(List.of(member(1, "one"), member(2, "two"))));
 

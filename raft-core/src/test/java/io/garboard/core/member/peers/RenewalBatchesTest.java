@@ -74,15 +74,6 @@ class RenewalBatchesTest {
         assertThat(calls).hasSize(2);
     }
 
-    /** It takes the batch for a renewal of lease 0, which does not exist. */
-    @Test
-    void aLeaderOfAnOlderReleaseIsAskedForEachLease() {
-        batches.flush();
-        calls.remove(0).respond(LeaseRenewResponse.newBuilder());
-        assertThat(outcomes).isEmpty();
-        assertThat(calls).extracting(call -> call.request.getId()).containsExactly(11L, 12L, 13L);
-    }
-
     @Test
     void aSilentLeaderHoldsUpNeitherItsSuccessorNorTheFailure() {
         renew(2, 11);

@@ -19,7 +19,7 @@ class ReconfigurationChecksTest {
     private static final long NOW = TimeUnit.HOURS.toNanos(1);
 
     private static ReconfigurationChecks checks(int voters, int healthy, long healthySinceNanos) {
-        ClusterMembership cluster = new ClusterMembership(new NoRows(), CommandFormat.FIRST);
+        ClusterMembership cluster = new ClusterMembership(new NoRows(), CommandFormat.BASE);
         for (int id = 1; id <= voters; id++) {
             cluster.put(new ClusterMember(id, "m" + id, List.of(), List.of(), false));
         }
