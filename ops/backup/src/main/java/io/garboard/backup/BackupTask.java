@@ -243,7 +243,7 @@ public final class BackupTask implements AutoCloseable {
      * backup. Lists the store, so any member can tell. Thread-safe.
      */
     public boolean hasProvenBackup() throws IOException, InterruptedException {
-        // Without marks, the listed lineage could be that of an earlier cluster with the same id.
+        // Until the log has its command format, a restored state's timelines would pass for this cluster's own.
         return member.service().canMark() && lineage().isProven(config);
     }
 

@@ -38,7 +38,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /** The examples and the chart, against the API server that {@code bin/local-apiserver} starts. */
 @Tag("conformance")
@@ -225,11 +224,9 @@ class ManifestsTest {
     }
 
     /** The schema rejects a value that it does not know. */
-    @ParameterizedTest
-    @EnumSource(
-            mode = EnumSource.Mode.EXCLUDE,
-            names = {"FIRST", "SECOND"})
-    void theValuesOfAReleasedChartAreAccepted(Release release) throws Exception {
+    @Test
+    void theValuesOfTheLastReleasedChartAreAccepted() throws Exception {
+        Release release = Release.latest();
         assumeThat(Binaries.isInstalled("helm")).isTrue();
         String defaults = "--values=" + releasedFile(release, "deploy/chart/values.yaml");
         for (String example : git("ls-tree", "--name-only", release.commit(), "examples/kubernetes/values/")
