@@ -15,6 +15,8 @@ import io.garboard.conformance.harness.ServerKind;
 import io.garboard.conformance.harness.ServerProcess;
 import io.garboard.conformance.harness.SlowDisk;
 import io.garboard.etcd.rpc.PutRequest;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
@@ -67,7 +69,7 @@ final class SickMemberTest {
             try (SlowDisk disk = new SlowDisk(slow, Duration.ofSeconds(2))) {
                 writeUntil(cluster, healthy, () -> !cluster.leader().equals(slow));
                 prometheus.awaitAlert("GarboardSlowDisk");
-                try (Browser browser = new Browser(consoles.get(healthy))) {
+                try (Browser browser = browser(healthy)) {
                     browser.open("cluster");
                     writeUntil(cluster, healthy, () -> browser.source().contains(slow.name() + " has a slow disk"));
                 }
@@ -80,6 +82,12 @@ final class SickMemberTest {
         member.environment(Map.of("ETCD_CONSOLE_LISTEN_URL", consoles.get(member)));
     }
 
+    private Browser browser(ServerProcess member) throws IOException {
+        String token = Files.readString(member.dataDirectory().resolve("console-token"))
+                .strip();
+        return new Browser(consoles.get(member).replace("//", "//any:" + token + "@"));
+    }
+
     private static void writeUntil(ClusterProcesses cluster, ServerProcess through, BooleanSupplier done) {
         try (EtcdClient client = through.connect()) {
             Await.eagerly(Duration.ofMinutes(3), cluster::logTails, () -> {
@@ -89,8 +97,8 @@ final class SickMemberTest {
         }
     }
 
-    private String awaitFinding(ServerProcess member, String text) {
-        try (Browser browser = new Browser(consoles.get(member))) {
+    private String awaitFinding(ServerProcess member, String text) throws IOException {
+        try (Browser browser = browser(member)) {
             browser.open("cluster");
             return browser.await("#view", text)
                     .lines()
