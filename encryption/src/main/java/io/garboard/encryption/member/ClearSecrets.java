@@ -83,6 +83,12 @@ final class ClearSecrets {
         return found.stream().map(ByteString::toStringUtf8).sorted().toList();
     }
 
+    /** Whether all keys have yet to be searched with the prefixes that are in effect. */
+    boolean isSearchDue() {
+        Coverage coverage = Coverage.of(state.get());
+        return !coverage.prefixes().isEmpty() && !coverage.equals(searchedWith);
+    }
+
     /** Checks again, and returns the prefixes that hold unencrypted Secrets. Blocks while it reads. */
     List<ByteString> refresh() throws InterruptedException {
         KvService stored = kv;

@@ -262,6 +262,12 @@ public final class MemberEncryption implements EncryptionRules.Source, AutoClose
         }
     }
 
+    /** Whether Secrets may be stored outside the encrypted prefixes: the search is not done, or has found some. */
+    public boolean mayHaveOtherSecrets() {
+        return adoption != null
+                && (clearSecrets.isSearchDue() || !clearSecrets.prefixes().isEmpty());
+    }
+
     public EncryptionMetrics metrics() {
         return metrics;
     }

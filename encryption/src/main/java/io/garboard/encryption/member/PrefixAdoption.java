@@ -60,6 +60,12 @@ final class PrefixAdoption implements AutoCloseable {
 
     void start(MemberThreads threads) {
         poller = threads.poll("clear-secrets", this::poll);
+        // Backups without a key service wait for the search.
+        core.listen(state -> {
+            if (stored.isSearchDue()) {
+                poller.wake();
+            }
+        });
     }
 
     /** Has the prefix encrypted soon. A request that is dropped because too many wait lets its write time out. */

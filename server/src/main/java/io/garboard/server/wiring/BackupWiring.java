@@ -108,7 +108,8 @@ final class BackupWiring implements AutoCloseable {
             EncryptionWiring encryption,
             MetricsRegistry metrics)
             throws IOException {
-        PendingEncryption pending = new PendingEncryption(member.encryption(), () -> false);
+        PendingEncryption pending =
+                new PendingEncryption(member.encryption(), encryption.encryption()::mayHaveOtherSecrets);
         if (!data.dir().etcdCopies().isEmpty() || data.dir().has(Name.BEFORE_IMPORT_DELETING)) {
             etcdCopies = MemberThreads.system()
                     .pollInBackground(

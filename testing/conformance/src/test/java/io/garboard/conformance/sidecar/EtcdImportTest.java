@@ -141,6 +141,9 @@ class EtcdImportTest {
                 Files.writeString(directory.resolve("backup.yaml"), "store: {type: directory, path: " + store + "}");
         try (ClusterProcesses cluster = ClusterProcesses.launch(ETCD, 3)) {
             cluster.etcdctl().insist("put", "/registry/secrets/shop/db", Secrets.NEEDLE);
+            // No setting names this prefix, so the members must find it before the first backup.
+            String secret = "{\"kind\":\"Secret\",\"apiVersion\":\"v1\",\"data\":\"" + Secrets.NEEDLE + "\"}";
+            cluster.etcdctl().insist("put", "/tenant/secrets/shop/db", secret);
             cluster.members().forEach(ServerProcess::kill);
             for (ServerProcess member : cluster.members()) {
                 member.become(GARBOARD_LMDB);
