@@ -39,7 +39,7 @@ public final class Etcdctl {
         return result;
     }
 
-    /** Users and roles need a command format, on which a new cluster agrees only some time after its first election. */
+    /** In 0.5.0, users and roles need a command format, on which a new cluster agrees only after its first election. */
     private static boolean isPassing(String err) {
         return Insist.isPassing(err) || err.contains("etcdserver: not capable");
     }
