@@ -25,14 +25,14 @@ final class PlaintextHold {
     }
 
     /** Call before reading the rows after a revision, which can take minutes. */
-    void beforeCapture(long afterRevision) throws HeldException, InterruptedException {
+    void beforeCapture(long afterRevision) throws IOException, InterruptedException {
         if (pending != null) {
             holdFor(pending.reason(afterRevision).orElse(null));
         }
     }
 
     /** Call before writing those rows: a prefix may have been added in between. */
-    void afterCapture(EncryptionState captured, long afterRevision) throws HeldException {
+    void afterCapture(EncryptionState captured, long afterRevision) throws IOException {
         if (pending != null) {
             holdFor(pending.reason(captured, afterRevision).orElse(null));
         }

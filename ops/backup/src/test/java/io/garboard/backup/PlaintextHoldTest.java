@@ -47,12 +47,16 @@ class PlaintextHoldTest {
     }
 
     private void putSecrets(String prefix) throws Exception {
+        put(prefix, "hunter2");
+    }
+
+    private void put(String prefix, String value) throws Exception {
         for (int i = 0; i < 12; i++) {
             var unused = cluster.call(
                     cluster.client().kv()::put,
                     PutRequest.newBuilder()
                             .setKey(ByteString.copyFromUtf8(prefix + i))
-                            .setValue(ByteString.copyFromUtf8("hunter2"))
+                            .setValue(ByteString.copyFromUtf8(value))
                             .build());
         }
     }
@@ -136,6 +140,12 @@ class PlaintextHoldTest {
         follower.kill();
         cluster.settings = SteppedCluster.settings(List.of("/a/"), false);
         follower.start();
+        put("/other/", "harmless");
+        put("/a/", "k8s:enc:kms:v2:");
+        save(task);
+        assertThat(task.savedRevision())
+                .as("while nothing in clear is under the prefix")
+                .isEqualTo(25);
         putSecrets("/a/");
 
         now = now.plusSeconds(2);
@@ -145,7 +155,7 @@ class PlaintextHoldTest {
 
         follower.kill();
         save(task);
-        assertThat(task.savedRevision()).isEqualTo(13);
+        assertThat(task.savedRevision()).isEqualTo(37);
         follower.start();
     }
 
