@@ -64,6 +64,11 @@ final class SourceFlags implements AutoCloseable {
         return backups.isGiven();
     }
 
+    /** Whether every source is known to be the live cluster's own past. */
+    boolean isOwnPast() {
+        return snapshot == null && !backups.choosesLineage();
+    }
+
     Spool spool() {
         return new Spool(tempDir, Runtime.getRuntime().maxMemory());
     }

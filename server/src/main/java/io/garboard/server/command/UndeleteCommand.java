@@ -142,7 +142,8 @@ final class UndeleteCommand implements Callable<Integer> {
                                     dryRun,
                                     yes,
                                     waits,
-                                    opened.hasBackups()))
+                                    opened.hasBackups(),
+                                    opened.isOwnPast()))
                     .run();
             return ExitCode.OK;
         }

@@ -29,7 +29,13 @@ final class UndeleteRun {
     /** While it waits, a key that keeps being deleted again is written only about every five minutes. */
     private static final int RETRIES_PER_REWRITE = 100;
 
-    record Options(Planner.Options planner, boolean dryRun, boolean yes, boolean waits, boolean hasBackups) {}
+    record Options(
+            Planner.Options planner,
+            boolean dryRun,
+            boolean yes,
+            boolean waits,
+            boolean hasBackups,
+            boolean isOwnPast) {}
 
     private final BufferedReader input = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
     private final MemberClient client;
@@ -199,7 +205,14 @@ final class UndeleteRun {
 
     private List<Step> plan() throws IOException {
         try (Progress progress = output.progress("")) {
-            return new Planner(cluster, selection, past, spool, options.planner(), done, new TargetEncryption(client))
+            return new Planner(
+                            cluster,
+                            selection,
+                            past,
+                            spool,
+                            options.planner(),
+                            done,
+                            new TargetEncryption(client, options.isOwnPast()))
                     .plan(done -> progress.stage(done + " of " + past.keys().size() + " keys checked"));
         }
     }

@@ -19,9 +19,12 @@ public final class TargetEncryption implements Planner.Encryption {
             "the source had it encrypted, and this cluster would store it in clear: turn on encryption for it");
 
     private final MemberClient target;
+    private final boolean isOwnPast;
     private Planner.@Nullable Encryption answer;
 
-    public TargetEncryption(MemberClient target) {
+    /** @param isOwnPast whether the values come from this very cluster */
+    public TargetEncryption(MemberClient target, boolean isOwnPast) {
+        this.isOwnPast = isOwnPast;
         this.target = target;
     }
 
@@ -49,8 +52,10 @@ public final class TargetEncryption implements Planner.Encryption {
             Optional<String> unknown = Optional.of(
                     "the source had it encrypted, and this cluster might store it in clear. Its keyring status fails: "
                             + e.getMessage());
-            // Only a server with an encryption config has the service, and such a server encrypts every Secret.
-            return (key, isSecret) -> isSecret && e.isDenied() ? Optional.empty() : unknown;
+            // Only a server with an encryption config has the service, and such a server encrypts every Secret, and
+            // every
+            // prefix that it has encrypted before.
+            return (key, isSecret) -> (isSecret || isOwnPast) && e.isDenied() ? Optional.empty() : unknown;
         }
     }
 }
