@@ -294,6 +294,10 @@ public record Swap(DataDir dir) {
      * {@link #started}: a restart, or another call of this method, erases it.
      */
     public void setAside() throws IOException {
+        if (dir.has(Name.IMPORTED)) {
+            // The new data may lack etcd's writes, so etcd's files must stay.
+            dir.remove(Name.IMPORTED);
+        }
         if (dir.hasData() && !dir.has(Name.INCOMPLETE)) {
             beginSettingAside();
         } else {

@@ -91,6 +91,18 @@ class SwapTest {
     }
 
     @Test
+    void etcdsFilesStayBesideDataThatHasReplacedTheImport() throws Exception {
+        begin("run", false);
+        dir.add(Name.IMPORTED);
+        write(dir.path(Name.BEFORE_IMPORT).resolve("snap/db"), "etcd's");
+        assertThat(dir.dispensableEtcdCopies()).hasSize(1);
+
+        swap.setAside();
+
+        assertThat(dir.dispensableEtcdCopies()).isEmpty();
+    }
+
+    @Test
     void etcdsFilesAreWholeOrGoneAndLeaveATrace() throws Exception {
         boolean died = true;
         for (int changes = 0; died; changes++) {
