@@ -193,7 +193,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, instance: p1, prefix: /a/secrets/}
             exp_annotations:
-              summary: 'Secrets under /a/secrets/ are not encrypted behind p1: if their API servers use the proxies, name their control plane with --kubernetes-prefix.'
+              summary: 'Secrets under /a/secrets/ are not encrypted behind p1: if their API servers use the proxies, add that prefix to the encryption config.'
               runbook: encryption.md#other-prefixes
   - name: GarboardValuesUnreadable
     interval: 1m

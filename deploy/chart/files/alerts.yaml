@@ -172,7 +172,7 @@ groups:
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: 'Secrets under {{ $labels.prefix }} are not encrypted behind {{ $labels.instance }}: if their API servers use the proxies, name their control plane with --kubernetes-prefix.'
+          summary: 'Secrets under {{ $labels.prefix }} are not encrypted behind {{ $labels.instance }}: if their API servers use the proxies, add that prefix to the encryption config.'
           runbook: encryption.md#other-prefixes
       - alert: GarboardValuesUnreadable
         expr: |

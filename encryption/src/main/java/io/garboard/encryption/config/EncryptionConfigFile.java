@@ -6,6 +6,7 @@ import io.garboard.config.YamlSection.InvalidConfigException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -47,6 +48,7 @@ public final class EncryptionConfigFile {
 
     private final KeyServiceCatalog catalog;
     private final List<String> secretPrefixes;
+    private final List<String> besideList;
 
     public EncryptionConfigFile(KeyServiceCatalog catalog) {
         this(catalog, EncryptionSettings.DEFAULT.prefixes());
@@ -54,8 +56,23 @@ public final class EncryptionConfigFile {
 
     /** Creates a parser that encrypts {@code secretPrefixes} besides those that a file lists. */
     public EncryptionConfigFile(KeyServiceCatalog catalog, List<String> secretPrefixes) {
+        this(catalog, secretPrefixes, secretPrefixes);
+    }
+
+    private EncryptionConfigFile(KeyServiceCatalog catalog, List<String> secretPrefixes, List<String> besideList) {
         this.catalog = catalog;
         this.secretPrefixes = List.copyOf(secretPrefixes);
+        this.besideList = List.copyOf(besideList);
+    }
+
+    /**
+     * Returns the parser for a proxy. If its file lists prefixes, the Secrets under {@code /registry} may be those of an
+     * API server that uses etcd directly. So they wait for their first write, like those of any other control plane.
+     */
+    public EncryptionConfigFile forProxy() {
+        List<String> named = new ArrayList<>(secretPrefixes);
+        named.removeAll(EncryptionSettings.DEFAULT.prefixes());
+        return new EncryptionConfigFile(catalog, secretPrefixes, named);
     }
 
     public EncryptionConfig read(Path file) throws InvalidConfigException {
@@ -104,8 +121,8 @@ public final class EncryptionConfigFile {
         } catch (IllegalArgumentException e) {
             throw root.failure(PREFIXES, String.valueOf(e.getMessage()));
         }
-        Stream<String> others =
-                secretPrefixes.stream().filter(prefix -> listed.stream().noneMatch(prefix::startsWith));
+        Stream<String> others = (listed.isEmpty() ? secretPrefixes : besideList)
+                .stream().filter(prefix -> listed.stream().noneMatch(prefix::startsWith));
         return Stream.concat(others, listed.stream()).toList();
     }
 }

@@ -9,6 +9,8 @@ import io.garboard.core.error.EtcdError;
 import io.garboard.core.row.KeyValueRow;
 import io.garboard.core.row.Revision;
 import io.garboard.core.service.EncryptionService;
+import io.garboard.core.service.KubernetesSecrets;
+import io.garboard.core.service.KubernetesValue;
 import io.garboard.encryption.cipher.ValueCipher;
 import io.garboard.encryption.cipher.ValueCipherException;
 import io.garboard.encryption.config.EncryptionSettings;
@@ -22,6 +24,7 @@ import io.garboard.spi.encryption.KeyServiceException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -76,7 +79,7 @@ final class EncryptionController {
         this.keyrings = keyrings;
         this.unwrapper = unwrapper;
         this.peers = peers;
-        this.scan = new ReencryptionScan(core, cipher);
+        this.scan = new ReencryptionScan(core, cipher, rules::adopt);
         this.activation = new EpochActivation(core, unwrapper.editor(), peers, clock);
         this.audit = new EpochAudit(core, cipher);
         this.nextKekRotationNanos = clock.nanoTime() + settings.rotateKekEvery().toNanos();
@@ -269,13 +272,16 @@ final class EncryptionController {
 
         private final EncryptionService core;
         private final ValueCipher cipher;
+        private final Consumer<ByteString> adopt;
         private final KeyValueRow view = new KeyValueRow();
         private final List<RewrittenRow> rows = new ArrayList<>();
         private long bytes;
         private long unreadable;
         private @Nullable UnusableValueException failure;
 
-        ReencryptionScan(EncryptionService core, ValueCipher cipher) {
+        /** @param adopt gets the prefix of each Secret that is outside the encrypted ones */
+        ReencryptionScan(EncryptionService core, ValueCipher cipher, Consumer<ByteString> adopt) {
+            this.adopt = adopt;
             this.core = core;
             this.cipher = cipher;
         }
@@ -340,6 +346,7 @@ final class EncryptionController {
         private byte @Nullable [] rewritten(EncryptionRules rules, UnwrappedKeyring keyring)
                 throws UnusableValueException {
             if (!rules.isSecret(view)) {
+                adoptIfKubernetesSecret(rules);
                 return rules.decryptStored(view);
             }
             if (ValueCipher.belongsTo(keyring.keyring().id(), view.bytes, view.valueStart, view.valueLength)
@@ -354,6 +361,19 @@ final class EncryptionController {
             // Re-encrypt the value even if it is now exempt from encryption, or retiring its data key would lose it.
             view.read(plain, 0, plain.length);
             return encrypted(keyring);
+        }
+
+        /** Only this scan sees the history, which may have the Secrets of a control plane that is gone. */
+        private void adoptIfKubernetesSecret(EncryptionRules rules) {
+            if (rules.encrypts()
+                    && core.seesAllClients()
+                    && KubernetesValue.isSecret(
+                            UnsafeByteOperations.unsafeWrap(view.bytes, view.valueStart, view.valueLength))) {
+                ByteString prefix = KubernetesSecrets.prefixOf(ByteString.copyFrom(view.key()));
+                if (prefix != null) {
+                    adopt.accept(prefix);
+                }
+            }
         }
 
         private byte[] encrypted(UnwrappedKeyring keyring) throws UnusableValueException {

@@ -104,7 +104,7 @@ final class KeyringStatusReport {
         return core.seesAllClients()
                 ? "to be encrypted: " + prefix
                 : "WARNING: Secrets under " + prefix + " stay in clear until a proxy writes one, since their API server"
-                        + " may use etcd directly. If it does not, give every proxy its --etcd-prefix as --kubernetes-prefix";
+                        + " may use etcd directly. If it does not, add that prefix to every proxy's prefixes";
     }
 
     static String restartProblem(EncryptionState state, KeyringUnwrapper unwrapper) {

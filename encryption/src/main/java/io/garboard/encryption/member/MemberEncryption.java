@@ -265,7 +265,9 @@ public final class MemberEncryption implements EncryptionRules.Source, AutoClose
     /** Whether Secrets may be stored outside the encrypted prefixes: the search is not done, or has found some. */
     public boolean mayHaveOtherSecrets() {
         return adoption != null
-                && (clearSecrets.isSearchDue() || !clearSecrets.prefixes().isEmpty());
+                && (clearSecrets.isSearchDue()
+                        || adoption.isDue()
+                        || !clearSecrets.prefixes().isEmpty());
     }
 
     public EncryptionMetrics metrics() {

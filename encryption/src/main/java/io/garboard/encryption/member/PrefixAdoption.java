@@ -75,6 +75,10 @@ final class PrefixAdoption implements AutoCloseable {
         }
     }
 
+    boolean isDue() {
+        return !due.isEmpty();
+    }
+
     private long poll() throws InterruptedException {
         long pauseMillis = adoptDue();
         List<ByteString> found = stored.refresh();

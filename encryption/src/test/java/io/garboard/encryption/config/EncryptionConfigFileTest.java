@@ -133,6 +133,16 @@ final class EncryptionConfigFileTest {
     }
 
     @Test
+    void aProxyWithAListAssumesNoControlPlane() throws Exception {
+        EncryptionConfigFile proxy =
+                new EncryptionConfigFile(CATALOG, List.of("/registry/secrets/", "/named/secrets/")).forProxy();
+        assertThat(proxy.parse(SERVICE + "prefixes: [/app/]", "f").settings().prefixes())
+                .containsExactly("/named/secrets/", "/app/");
+        assertThat(proxy.parse(SERVICE, "f").settings().prefixes())
+                .containsExactly("/registry/secrets/", "/named/secrets/");
+    }
+
+    @Test
     void onlyARemoteServiceRevokesDataKeysByDefault() throws Exception {
         assertThat(parse("keyService: {provider: kms-v2, endpoint: 'unix:///s'}")
                         .keepUnwrappedKeys())

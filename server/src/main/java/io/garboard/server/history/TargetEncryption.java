@@ -44,7 +44,8 @@ public final class TargetEncryption implements Planner.Encryption {
                     .path("encryptedPrefixes")
                     .forEach(prefix -> prefixes.add(KeyPrefixes.parse(prefix.asText())));
             KeyPrefixes encrypted = KeyPrefixes.of(prefixes);
-            return (key, isSecret) -> encrypted.match(key) ? Optional.empty() : IN_CLEAR;
+            return (key, isSecret) ->
+                    encrypted.match(key) || (isSecret && !encrypted.isEmpty()) ? Optional.empty() : IN_CLEAR;
         } catch (MemberClient.CallException e) {
             if (e.isUnknownService()) {
                 return (key, isSecret) -> IN_CLEAR;
@@ -52,9 +53,8 @@ public final class TargetEncryption implements Planner.Encryption {
             Optional<String> unknown = Optional.of(
                     "the source had it encrypted, and this cluster might store it in clear. Its keyring status fails: "
                             + e.getMessage());
-            // Only a server with an encryption config has the service, and such a server encrypts every Secret, and
-            // every
-            // prefix that it has encrypted before.
+            // Only a server with an encryption config has the service. Unless it is told to decrypt everything, it
+            // encrypts every Secret, and every prefix that it has encrypted before.
             return (key, isSecret) -> (isSecret || isOwnPast) && e.isDenied() ? Optional.empty() : unknown;
         }
     }

@@ -70,11 +70,15 @@ final class EncryptionWiring implements AutoCloseable {
     /** Reads the encryption config, or returns null without one. Called early, so that a mistake fails fast. */
     static @Nullable EncryptionConfig read(
             @Nullable Path file, KeyServiceCatalog keyServices, KubernetesPrefixes kubernetes) throws StartException {
+        return read(file, new EncryptionConfigFile(keyServices, kubernetes.secretPrefixes()));
+    }
+
+    static @Nullable EncryptionConfig read(@Nullable Path file, EncryptionConfigFile parser) throws StartException {
         if (file == null) {
             return null;
         }
         try {
-            EncryptionConfig config = new EncryptionConfigFile(keyServices, kubernetes.secretPrefixes()).read(file);
+            EncryptionConfig config = parser.read(file);
             config.warnings().forEach(warning -> LOG.warn("--encryption-config: {}", warning));
             return config;
         } catch (InvalidConfigException e) {

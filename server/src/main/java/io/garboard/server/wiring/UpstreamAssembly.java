@@ -7,6 +7,7 @@ import io.garboard.core.service.Member;
 import io.garboard.core.task.MemberThreads;
 import io.garboard.core.task.ProcessThreads;
 import io.garboard.encryption.config.EncryptionConfig;
+import io.garboard.encryption.config.EncryptionConfigFile;
 import io.garboard.encryption.config.KeyServiceCatalog;
 import io.garboard.encryption.member.EncryptionClock;
 import io.garboard.etcdproxy.encryption.SharedEncryption;
@@ -49,8 +50,9 @@ public final class UpstreamAssembly implements ProxyProcess.Assembly {
     @Override
     public RunningServer start(UpstreamProxyConfig config) throws StartException, InterruptedException {
         KeyServiceCatalog keyServices = EncryptionWiring.keyServices(config.encryptionConfig(), config.pluginDir());
-        EncryptionConfig encryptionConfig =
-                EncryptionWiring.read(config.encryptionConfig(), keyServices, config.kubernetes());
+        EncryptionConfig encryptionConfig = EncryptionWiring.read(
+                config.encryptionConfig(),
+                new EncryptionConfigFile(keyServices, config.kubernetes().secretPrefixes()).forProxy());
         warmUp.await();
         Parts parts = new Parts();
         try {

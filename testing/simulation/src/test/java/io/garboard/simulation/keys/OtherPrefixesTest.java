@@ -2,8 +2,12 @@ package io.garboard.simulation.keys;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
+import io.garboard.core.service.RequestContext;
 import io.garboard.encryption.member.MemberEncryption;
 import io.garboard.etcd.mvcc.KeyValue;
+import io.garboard.etcd.rpc.DeleteRangeRequest;
+import io.garboard.etcd.wire.DeleteRangeResponse;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -90,6 +94,31 @@ class OtherPrefixesTest {
                 .filteredOn(row -> row.getKey().toStringUtf8().equals(KEY))
                 .hasSize(2)
                 .allMatch(Clients::isEncrypted);
+    }
+
+    @Test
+    void andThoseThatAreOnlyInTheHistory() throws Exception {
+        start(1, null);
+        clients.write(site.machines.get(0), KEY);
+        DeleteRangeRequest delete = DeleteRangeRequest.newBuilder()
+                .setKey(ByteString.copyFromUtf8(KEY))
+                .build();
+        site.store
+                .<DeleteRangeResponse>call(
+                        done -> site.store.member.kv().deleteRange(RequestContext.INTERNAL, delete, done))
+                .join();
+        restartAll(CONFIGURED);
+        assertThat(site.store.history())
+                .filteredOn(row -> row.getKey().toStringUtf8().equals(KEY))
+                .singleElement()
+                .matches(Clients::isEncrypted);
+    }
+
+    @Test
+    void aPrefixThatIsCoveredAlreadyCostsNoReencryption() throws Exception {
+        start(1, List.of("/*/x/"));
+        restartAll(List.of("/a/x/", "/*/x/"));
+        assertThat(encrypted()).contains("/*/x/").doesNotContain("/a/x/");
     }
 
     @Test

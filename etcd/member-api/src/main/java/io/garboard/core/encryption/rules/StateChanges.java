@@ -55,7 +55,8 @@ public final class StateChanges {
      */
     public static Set<ByteString> wantedPrefixes(EncryptionState state, Collection<ByteString> configured) {
         Set<ByteString> wanted = new LinkedHashSet<>(configured.isEmpty() ? List.of() : state.getSecretPrefixesList());
-        wanted.addAll(configured);
+        KeyPrefixes covered = KeyPrefixes.of(List.copyOf(wanted));
+        configured.stream().filter(prefix -> !covered.match(prefix)).forEach(wanted::add);
         return wanted;
     }
 
