@@ -42,7 +42,7 @@ final class MemberPort implements EncryptionService {
 
     @Override
     public void listen(Consumer<EncryptionState> newListener) {
-        listener = newListener;
+        listener = listener.andThen(newListener);
     }
 
     @Override

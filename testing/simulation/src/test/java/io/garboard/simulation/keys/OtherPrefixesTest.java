@@ -107,6 +107,8 @@ class OtherPrefixesTest {
                 .<DeleteRangeResponse>call(
                         done -> site.store.member.kv().deleteRange(RequestContext.INTERNAL, delete, done))
                 .join();
+        // A watcher sees the deletion as an empty value.
+        clients.writes.put(site.store.member.header().getRevision(), new Clients.Write(KEY, ""));
         restartAll(CONFIGURED);
         assertThat(site.store.history())
                 .filteredOn(row -> row.getKey().toStringUtf8().equals(KEY))
