@@ -10,7 +10,6 @@ import io.garboard.spi.storage.StorageSize;
 import io.garboard.spi.storage.Table;
 import io.garboard.spi.storage.WriteBatch;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -193,11 +192,6 @@ final class SimulatedBackend implements StateMachineStorage {
     public ReadView openReadView() {
         shared = true;
         return new View(tables);
-    }
-
-    @Override
-    public void copyTo(Path targetDirectory) {
-        throw new UnsupportedOperationException();
     }
 
     @Override
