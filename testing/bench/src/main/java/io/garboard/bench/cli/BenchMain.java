@@ -32,7 +32,7 @@ public final class BenchMain {
             return;
         }
         if (options.help()) {
-            System.out.print(HelpText.text());
+            System.out.print(OptionParser.usage());
             return;
         }
         if (!succeeds(options)) {

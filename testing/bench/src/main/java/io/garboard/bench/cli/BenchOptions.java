@@ -7,7 +7,7 @@ import java.util.List;
  * The benchmark's parsed command line.
  *
  * @param servers the server under test, optionally followed by one to compare with
- * @param workloads the names of the workloads to run; empty for all that are not deprecated
+ * @param workloads the names of the workloads to run; empty for all
  * @param inFlight the numbers of concurrent requests; empty for each workload's defaults
  * @param directory where the servers' data directories are created
  * @param jsonFile the JSON report's path; like the other report paths, empty for no report

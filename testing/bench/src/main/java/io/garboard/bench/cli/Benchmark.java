@@ -45,7 +45,7 @@ final class Benchmark {
     List<Workload> choose(Predicate<String> confirms) throws IOException {
         boolean named = !options.workloads().isEmpty();
         List<Workload> chosen = new ArrayList<>(Workloads.all());
-        chosen.removeIf(workload -> named ? !options.workloads().contains(workload.name()) : workload.isDeprecated());
+        chosen.removeIf(workload -> named && !options.workloads().contains(workload.name()));
         for (ServerKind kind : options.servers()) {
             if (!kind.isExternal()) {
                 continue;
@@ -85,9 +85,6 @@ final class Benchmark {
     List<Comparison> run(List<Workload> workloads) throws IOException, InterruptedException {
         List<Comparison> comparisons = new ArrayList<>();
         for (Workload workload : workloads) {
-            if (workload.isDeprecated()) {
-                progress.println("warning: " + workload.name() + " is " + workload.summary());
-            }
             if (workload.addsUser() && options.servers().stream().anyMatch(ServerKind::isExternal)) {
                 progress.println(
                         "if the benchmark is killed during " + workload.name() + ", run " + Authentication.undo());

@@ -7,70 +7,133 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import picocli.CommandLine;
+import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** The benchmark's flags; {@link HelpText} describes them. */
+/** The benchmark's flags. */
+@Command(
+        name = "garboard bench",
+        abbreviateSynopsis = true,
+        sortOptions = false,
+        usageHelpWidth = 120,
+        description = {
+            "%nStarts servers on fresh data directories, and drives them in turns with the same client. Prints medians"
+                    + " over the runs, the spread of the throughput ((largest - smallest) / median), and the ratios of"
+                    + " ours to theirs:",
+            "  garboard bench --compare etcd=/usr/bin/etcd --runs 5",
+            "%nOn a store that is already running, it writes only under /garboard-bench/, and cleans up after each run."
+                    + " If that store has others' keys or users, it stops at half of the quota, and skips the workloads"
+                    + " that affect the whole store. Named in --workload, those ask for confirmation on the terminal.%n"
+        },
+        footerHeading = "%nWorkloads, and their requests in flight by default:%n")
 final class OptionParser {
     private static final String COMMA = "\\s*,\\s*";
 
-    @Option(names = {"--help", "-h"})
+    @Option(
+            names = {"--help", "-h"},
+            description = "Print this text")
     boolean help;
 
-    @Option(names = "--tls")
+    @Option(names = "--tls", description = "TLS between client and server, and between members")
     boolean tls;
 
-    @Option(names = "--server")
+    @Option(
+            names = "--server",
+            paramLabel = "NAME=COMMAND",
+            description =
+                    "The server under test, which gets etcd's flags (default: this Garboard). Also NAME=URL,URL, or garboard, or garboard-encrypted, which encrypts all values. A name that ends in -users, such as garboard-users, turns authentication on")
     String server = "";
 
-    @Option(names = "--compare")
+    @Option(
+            names = "--compare",
+            paramLabel = "NAME=COMMAND",
+            description = "A second server, in the forms of --server, as in etcd=/usr/bin/etcd")
     String compare = "";
 
-    @Option(names = "--endpoints")
+    @Option(
+            names = "--endpoints",
+            paramLabel = "URL,URL",
+            description = "Use members that are already running. Their CPU time is not known")
     String endpoints = "";
 
-    @Option(names = "--workload", split = COMMA)
+    @Option(
+            names = "--workload",
+            split = COMMA,
+            splitSynopsisLabel = ",",
+            paramLabel = "NAME",
+            description = "Which workloads (default: all)")
     List<String> workloads = new ArrayList<>();
 
-    @Option(names = "--in-flight", split = COMMA)
+    @Option(
+            names = "--in-flight",
+            split = COMMA,
+            splitSynopsisLabel = ",",
+            paramLabel = "N",
+            description = "Requests in flight (default: those of each workload)")
     List<Integer> inFlight = new ArrayList<>();
 
-    @Option(names = "--value-size", split = COMMA, defaultValue = "1024")
+    @Option(
+            names = "--value-size",
+            split = COMMA,
+            splitSynopsisLabel = ",",
+            defaultValue = "1024",
+            paramLabel = "N",
+            description = "Bytes of a value (default: 1024)")
     List<Integer> valueSizes = new ArrayList<>();
 
-    @Option(names = "--members")
+    @Option(
+            names = "--members",
+            paramLabel = "N",
+            description = "Members of each server: 1, 3, 5 or 7 (default: 1). Clients are spread over all")
     int members = 1;
 
-    @Option(names = "--backend")
+    @Option(
+            names = "--backend",
+            paramLabel = "NAME",
+            description = "The backend of the server under test: lmdb, sqlite, or one in GARBOARD_PLUGIN_DIR")
     String backend = "";
 
-    @Option(names = "--jdk")
+    @Option(names = "--jdk", paramLabel = "DIR", description = "The Java of the server, not of the benchmark")
     String jdk = "";
 
-    @Option(names = "--runs")
+    @Option(names = "--runs", paramLabel = "N", description = "Runs of each server and workload (default: 3)")
     int runs = 3;
 
-    @Option(names = "--warm-up-ms")
+    @Option(
+            names = "--warm-up-ms",
+            paramLabel = "N",
+            description = "How long to drive a server before measuring (default: 10000)")
     int warmUpMillis = 10_000;
 
-    @Option(names = "--duration-ms")
+    @Option(names = "--duration-ms", paramLabel = "N", description = "How long to measure (default: 5000)")
     int durationMillis = 5_000;
 
-    @Option(names = "--scale")
+    @Option(
+            names = "--scale",
+            paramLabel = "F",
+            description = "Shrinks or grows the numbers of objects, watchers and leases (default: 1)")
     double scale = 1;
 
-    @Option(names = "--seed")
+    @Option(names = "--seed", paramLabel = "N", description = "The random seed (default: 1)")
     long seed = 1;
 
-    @Option(names = "--dir")
+    @Option(
+            names = "--dir",
+            paramLabel = "DIR",
+            description = "Where data directories are made: the disk to measure (default: .)")
     String directory = ".";
 
-    @Option(names = "--json")
+    @Option(
+            names = "--json",
+            paramLabel = "FILE",
+            description =
+                    "Write a list \"results\", each with workload, inFlight, the figures \"ours\" and \"theirs\", and their throughputRatio")
     String json = "";
 
-    @Option(names = "--markdown")
+    @Option(names = "--markdown", paramLabel = "FILE", description = "Write the table")
     String markdown = "";
 
-    @Option(names = "--svg")
+    @Option(names = "--svg", paramLabel = "DIR", description = "Write throughput.svg, server-cpu.svg and p99.svg")
     String svg = "";
 
     private OptionParser() {}
@@ -89,6 +152,18 @@ final class OptionParser {
             throw new IllegalArgumentException(e.getMessage(), e);
         }
         return parser.options(launcher);
+    }
+
+    static String usage() {
+        CommandLine command = new CommandLine(new OptionParser());
+        command.getCommandSpec()
+                .usageMessage()
+                .footer(Workloads.all().stream()
+                        .map(each -> "  %-18s %s %s".formatted(each.name(), each.summary(), each.defaultInFlight()))
+                        // picocli takes each line for a format.
+                        .map(line -> line.replace("%", "%%"))
+                        .toArray(String[]::new));
+        return command.getUsageMessage(CommandLine.Help.Ansi.OFF);
     }
 
     private BenchOptions options(String launcher) {

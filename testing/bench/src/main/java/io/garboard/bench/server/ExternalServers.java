@@ -8,7 +8,6 @@ import io.garboard.bench.load.Request;
 import io.garboard.bench.load.Requests;
 import io.garboard.bench.wire.Guard;
 import io.garboard.bench.wire.RpcMethod;
-import io.garboard.etcd.mvcc.KeyValue;
 import io.garboard.etcd.rpc.AuthUserListRequest;
 import io.garboard.etcd.rpc.AuthUserListResponse;
 import io.garboard.etcd.rpc.DeleteRangeRequest;
@@ -24,8 +23,6 @@ import java.net.URI;
 import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
@@ -41,10 +38,6 @@ public final class ExternalServers implements Servers {
     private static final ByteString OWN_TO = ByteString.copyFromUtf8(PREFIX + "0");
     private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
 
-    /** The keys that releases before 0.5 leave. A Kubernetes cluster with such Pods has other keys too. */
-    private static final Pattern OLD_KEY = Pattern.compile("(?:/large)?/registry/pods/namespace-(\\d\\d)/pod-(\\d{7})");
-
-    private static final int OLD_NAMESPACES = 50;
     private static final int PAGE_KEYS = 10_000;
     private static final int REVOKES_IN_FLIGHT = 64;
 
@@ -87,23 +80,7 @@ public final class ExternalServers implements Servers {
     }
 
     private boolean hasOthersKeys(ByteString from, ByteString to) throws IOException {
-        ByteString next = from;
-        // The first page is small, since it usually decides, and etcd loads the values even for keys only.
-        for (int limit = 1; ; limit = Math.min(10 * limit, PAGE_KEYS)) {
-            RangeResponse page = keys(next, to, limit);
-            if (!page.getKvsList().stream().allMatch(ExternalServers::isOldKey)) {
-                return true;
-            }
-            if (!page.getMore()) {
-                return false;
-            }
-            next = after(page);
-        }
-    }
-
-    private static boolean isOldKey(KeyValue row) {
-        Matcher key = OLD_KEY.matcher(row.getKey().toStringUtf8());
-        return key.matches() && Integer.parseInt(key.group(1)) == Integer.parseInt(key.group(2)) % OLD_NAMESPACES;
+        return keys(from, to, 1).getKvsCount() > 0;
     }
 
     /**

@@ -32,9 +32,4 @@ public interface Workload {
     default boolean restarts() {
         return false;
     }
-
-    /** Returns whether the workload is deprecated: it then runs only if named, and prints its summary as a warning. */
-    default boolean isDeprecated() {
-        return false;
-    }
 }

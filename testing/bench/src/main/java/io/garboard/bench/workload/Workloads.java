@@ -33,7 +33,6 @@ public final class Workloads {
                 new PacedWorkload(),
                 new TokenWorkload(),
                 new ApiServerWorkload(),
-                new DeprecatedWorkload("control-plane", new ApiServerWorkload()),
                 new UnaryWorkload(
                         "get", "linearizable reads of one of 10,000 keys", CLIENTS, KEYS, false, s -> gets(s)),
                 list("list-1000", "linearizable lists of 1,000 objects", SHORT_LIST_KEYS, false, false),
@@ -49,7 +48,6 @@ public final class Workloads {
                 new UnaryWorkload("count", "counts of 100,000 objects", LISTERS, MANY_KEYS, false, Workloads::counts),
                 list("keys-only", "lists of 10,000 keys without values", KEYS, false, true),
                 new WatchFanoutWorkload(),
-                new DeprecatedWorkload("watch-shared", new WatchFanoutWorkload()),
                 new WatchLatencyWorkload(),
                 new WatchManyWorkload(),
                 new LeaseWorkload(),

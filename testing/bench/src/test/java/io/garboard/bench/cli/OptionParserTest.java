@@ -154,9 +154,9 @@ class OptionParserTest {
                 "svg",
                 "tls",
                 "help")) {
-            assertThat(HelpText.text()).contains("  --" + flag + " ");
+            assertThat(OptionParser.usage()).containsPattern(" --" + flag + "[ =]");
         }
-        assertThat(HelpText.text())
+        assertThat(OptionParser.usage())
                 .contains(Workloads.all().stream().map(Workload::name).toList());
     }
 }

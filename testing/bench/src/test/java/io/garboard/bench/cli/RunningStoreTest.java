@@ -92,9 +92,9 @@ class RunningStoreTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"/app", POD, "/registry/pods/namespace-01/pod-0000002"})
+    @ValueSource(strings = {"/app", POD, "/registry/pods/namespace-01/pod-0000001"})
     void skipsWhatAffectsOthersKeys(String key) throws IOException {
-        store.keys.addAll(List.of("/large/registry/pods/namespace-00/pod-0000000", key));
+        store.keys.add(key);
         assertThat(defaults()).contains("put", "list").doesNotContain(WHOLE_STORE);
         assertThat(progress.toString(UTF_8)).contains("skipping compact: ", "discards all its history");
     }
@@ -108,11 +108,7 @@ class RunningStoreTest {
     @Test
     void earlierRunsKeysAreNotOthers() throws IOException {
         assertThat(defaults()).contains(WHOLE_STORE).doesNotContain("ready-million");
-        store.keys.addAll(List.of(
-                "/garboard-bench/leases/1",
-                "/large/registry/pods/namespace-00/pod-0000000",
-                "/registry/pods/namespace-01/pod-0000001",
-                "/registry/pods/namespace-01/pod-0000051"));
+        store.keys.add("/garboard-bench/leases/1");
         assertThat(defaults()).contains(WHOLE_STORE);
     }
 
