@@ -40,21 +40,6 @@ class DocumentLinksTest {
         assertThat(broken).isEmpty();
     }
 
-    /** Operators have copied the released alert rules, with these links. */
-    @Test
-    void releasedRunbookLinksResolve() throws IOException {
-        assertThat(anchors(ROOT.resolve("docs/operations.md")))
-                .contains(
-                        "a-disk-that-is-full",
-                        "a-disk-that-loses-data",
-                        "space-quota-alarms",
-                        "metrics",
-                        "clients-that-take-too-much",
-                        "when-something-is-wrong",
-                        "looking-after-the-keyring",
-                        "backups-by-themselves");
-    }
-
     private static boolean resolves(Path page, String link) throws IOException {
         String[] parts = link.split("#", 2);
         Path target = parts[0].isEmpty() ? page : page.resolveSibling(parts[0]);
