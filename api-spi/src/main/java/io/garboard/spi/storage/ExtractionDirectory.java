@@ -57,7 +57,7 @@ public final class ExtractionDirectory implements AutoCloseable {
                 + " not mounted noexec");
     }
 
-    static boolean allowsExecution(Path directory) throws IOException {
+    private static boolean allowsExecution(Path directory) throws IOException {
         Path probe = Files.createTempFile(directory, "garboard-", ".probe");
         // On a noexec mount, isExecutable is false for every file, whatever its mode.
         boolean isExecutable = probe.toFile().setExecutable(true) && Files.isExecutable(probe);

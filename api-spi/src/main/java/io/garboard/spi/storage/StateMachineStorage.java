@@ -1,6 +1,5 @@
 package io.garboard.spi.storage;
 
-import java.nio.file.Path;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -29,9 +28,8 @@ import java.util.function.BooleanSupplier;
  *   <li>Any number of threads call {@link #openReadView} and {@link #size}, and use views. <b>Short reads run on
  *       network event loops</b>, where a blocked read delays other clients and the health checks. A read may wait for
  *       the local disk, but not for a commit or the network.
- *   <li>One maintenance thread at a time calls {@link #copyTo}, {@link #reclaimSpace} and {@link #rewrite},
- *       concurrently with all of these. The first two may delay a commit by about the time of one batch. None may delay
- *       a read.
+ *   <li>One maintenance thread at a time calls {@link #reclaimSpace} and {@link #rewrite}, concurrently with all of
+ *       these. The first may delay a commit by about the time of one batch. Neither may delay a read.
  *   <li>{@link #close} is called after the last commit has returned. Other methods then throw
  *       {@link IllegalStateException}.
  *   <li>Calls must work on an interrupted thread, and leave its interrupt flag set.
@@ -77,25 +75,6 @@ public interface StateMachineStorage extends AutoCloseable {
      * @throws IllegalStateException if the storage has been closed
      */
     ReadView openReadView() throws StorageException;
-
-    /**
-     * Writes a consistent copy of everything committed so far into {@code targetDirectory}, which must exist and be
-     * empty. The copy opens with the same provider and is fsynced, directory entries included, before this
-     * returns. Commits go on meanwhile; the copy is the state at one moment during the call, so it holds exactly the
-     * batches 1 to some k. Tables that are not listed in the configuration are copied too. If it fails, the partial
-     * copy must not open as if it were complete ({@link EngineMarker#mark} it last), and the storage
-     * itself is unharmed.
-     *
-     * <p>Optional: the server takes snapshots through views, and does not call this.
-     *
-     * @throws StorageException FULL if the target has no room, REFUSED if the directory is not empty or the backend does
-     *     not implement this
-     */
-    default void copyTo(Path targetDirectory) throws StorageException {
-        throw new StorageException(
-                StorageException.Kind.REFUSED,
-                "this backend cannot copy its files to " + targetDirectory + ": take a snapshot instead");
-    }
 
     /** Returns the disk usage. Must be cheap: metrics, status requests and space monitoring call it often. */
     StorageSize size() throws StorageException;

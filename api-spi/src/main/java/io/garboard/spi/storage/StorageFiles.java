@@ -8,8 +8,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFileAttributeView;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.util.List;
-import java.util.Optional;
 
 /** File utilities for backends: fsync, recovery from a failed fsync, permissions and free space. */
 public final class StorageFiles {
@@ -68,26 +66,6 @@ public final class StorageFiles {
 
     public static void forgetFailedForce(Path directory) throws IOException {
         Files.deleteIfExists(directory.resolve(FSYNC_FAILED_MARKER));
-    }
-
-    /**
-     * Returns the first candidate directory from which a native library can be loaded: one that is writable and not
-     * mounted noexec. A missing directory is created.
-     *
-     * @deprecated use {@link ExtractionDirectory}, which also removes the extracted files
-     */
-    @Deprecated
-    public static Optional<Path> firstExecutable(List<Path> candidates) {
-        for (Path directory : candidates) {
-            try {
-                if (ExtractionDirectory.allowsExecution(Files.createDirectories(directory))) {
-                    return Optional.of(directory);
-                }
-            } catch (IOException e) {
-                // This directory is not writable, so try the next candidate.
-            }
-        }
-        return Optional.empty();
     }
 
     /**

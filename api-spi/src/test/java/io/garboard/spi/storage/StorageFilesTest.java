@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -13,16 +12,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class StorageFilesTest {
-    @Test
-    @SuppressWarnings("deprecation")
-    void firstExecutableSkipsWhatCannotBeCreated(@TempDir Path root) throws IOException {
-        Path unusable = Files.createFile(root.resolve("file")).resolve("below");
-        Path usable = root.resolve("new");
-        assertThat(StorageFiles.firstExecutable(List.of(unusable, usable, root)))
-                .contains(usable);
-        assertThat(usable).isEmptyDirectory();
-        assertThat(StorageFiles.firstExecutable(List.of(unusable))).isEmpty();
-    }
 
     @TempDir
     Path directory;

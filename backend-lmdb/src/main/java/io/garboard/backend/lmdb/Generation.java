@@ -12,7 +12,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
-import org.lmdbjava.CopyFlags;
 import org.lmdbjava.Dbi;
 import org.lmdbjava.DbiFlags;
 import org.lmdbjava.Env;
@@ -196,19 +195,6 @@ final class Generation {
                     StorageException.Kind.CORRUPT,
                     "cannot fsync " + file + ": " + e.getMessage() + ": the latest commits may be lost; check the disk",
                     e);
-        }
-    }
-
-    /** Writes a compact, consistent copy to {@code target}, which must not exist, and fsyncs it. */
-    void copyTo(Path target) throws StorageException {
-        try {
-            env.copy(target.toFile(), CopyFlags.MDB_CP_COMPACT);
-            StorageFiles.protect(target);
-            StorageFiles.force(target);
-        } catch (LmdbException | IllegalArgumentException e) {
-            throw LmdbFailures.of(e, "copy " + file + " to", target);
-        } catch (IOException e) {
-            throw LmdbFailures.of(e, "copy " + file + " to", target);
         }
     }
 

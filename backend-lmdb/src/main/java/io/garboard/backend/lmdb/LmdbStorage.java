@@ -1,7 +1,6 @@
 package io.garboard.backend.lmdb;
 
 import io.garboard.spi.storage.DirectoryLock;
-import io.garboard.spi.storage.EngineMarker;
 import io.garboard.spi.storage.ReadView;
 import io.garboard.spi.storage.StateMachineStorage;
 import io.garboard.spi.storage.StorageConfig;
@@ -10,12 +9,10 @@ import io.garboard.spi.storage.StorageFiles;
 import io.garboard.spi.storage.StorageSize;
 import io.garboard.spi.storage.WriteBatch;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.lmdbjava.LmdbException;
 
@@ -24,7 +21,7 @@ import org.lmdbjava.LmdbException;
  * crash of the machine may lose the last commit, but never corrupts the file.
  *
  * <p>The commit lock is held by a commit, by a sync, and briefly by a {@link Compaction} to swap data files. Views
- * never take it. The maintenance lock serializes copying, compacting and closing. Lock order: maintenance, commit.
+ * never take it. The maintenance lock serializes compacting and closing. Lock order: maintenance, commit.
  */
 final class LmdbStorage implements StateMachineStorage {
 
@@ -150,25 +147,6 @@ final class LmdbStorage implements StateMachineStorage {
                 }
             } catch (LmdbException | IllegalArgumentException e) {
                 throw LmdbFailures.of(e, "read from", generation.file());
-            }
-        }
-    }
-
-    @Override
-    public void copyTo(Path targetDirectory) throws StorageException {
-        synchronized (maintenanceLock) {
-            checkOpen();
-            try (Stream<Path> entries = Files.list(targetDirectory)) {
-                if (entries.findAny().isPresent()) {
-                    throw new StorageException(
-                            StorageException.Kind.REFUSED,
-                            "cannot copy to " + targetDirectory + ": it is not empty: give an empty directory");
-                }
-                current.copyTo(new DataFiles(targetDirectory).data(1));
-                StorageFiles.force(targetDirectory);
-                EngineMarker.mark(targetDirectory, LmdbStorageProvider.NAME);
-            } catch (IOException e) {
-                throw LmdbFailures.of(e, "copy to", targetDirectory);
             }
         }
     }

@@ -8,7 +8,6 @@ import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -178,23 +177,6 @@ final class Database {
         }
         try (RandomAccessFile wal = new RandomAccessFile(wal().toFile(), "r")) {
             wal.getFD().sync();
-        }
-    }
-
-    /** Writes a compact copy of the latest committed state to {@code target}, and fsyncs it. */
-    void copyTo(Path target) throws StorageException {
-        try (Connection connection = openReader();
-                PreparedStatement copy = connection.prepareStatement("VACUUM INTO ?")) {
-            copy.setString(1, target.toAbsolutePath().toString());
-            copy.executeUpdate();
-            StorageFiles.protect(target);
-            StorageFiles.force(target);
-        } catch (SQLException e) {
-            throw SqliteFailures.isDamage(e)
-                    ? SqliteFailures.of(e, "copy", this)
-                    : SqliteFailures.ofNewFile(e, "copy " + file + " to", target);
-        } catch (IOException e) {
-            throw SqliteFailures.of(e, "copy " + file + " to", target);
         }
     }
 

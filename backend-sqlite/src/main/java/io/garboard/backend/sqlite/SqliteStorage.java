@@ -1,7 +1,6 @@
 package io.garboard.backend.sqlite;
 
 import io.garboard.spi.storage.DirectoryLock;
-import io.garboard.spi.storage.EngineMarker;
 import io.garboard.spi.storage.ReadView;
 import io.garboard.spi.storage.StateMachineStorage;
 import io.garboard.spi.storage.StorageConfig;
@@ -16,7 +15,6 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * that a crash leaves a prefix of the committed batches.
  *
  * <p>Every write holds the commit lock, including a step of reclaiming space. Views never take it. The maintenance lock
- * serializes copying, reclaiming and closing. Lock order: maintenance, commit.
+ * serializes reclaiming and closing. Lock order: maintenance, commit.
  */
 final class SqliteStorage implements StateMachineStorage {
 
@@ -217,25 +215,6 @@ final class SqliteStorage implements StateMachineStorage {
             return new SqliteReadView(readers, reader, tables, database);
         } catch (SQLException e) {
             throw SqliteFailures.of(e, "open a read view of", database);
-        }
-    }
-
-    @Override
-    public void copyTo(Path targetDirectory) throws StorageException {
-        synchronized (maintenanceLock) {
-            checkOpen();
-            try (Stream<Path> entries = Files.list(targetDirectory)) {
-                if (entries.findAny().isPresent()) {
-                    throw new StorageException(
-                            StorageException.Kind.REFUSED,
-                            "cannot copy to " + targetDirectory + ": it is not empty: give an empty directory");
-                }
-                database.copyTo(targetDirectory.resolve(Database.FILE_NAME));
-                StorageFiles.force(targetDirectory);
-                EngineMarker.mark(targetDirectory, SqliteStorageProvider.NAME);
-            } catch (IOException e) {
-                throw SqliteFailures.of(e, "copy to", targetDirectory);
-            }
         }
     }
 

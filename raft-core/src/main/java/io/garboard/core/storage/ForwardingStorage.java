@@ -5,7 +5,6 @@ import io.garboard.spi.storage.StateMachineStorage;
 import io.garboard.spi.storage.StorageException;
 import io.garboard.spi.storage.StorageSize;
 import io.garboard.spi.storage.WriteBatch;
-import java.nio.file.Path;
 import java.util.function.BooleanSupplier;
 
 /** Delegates every call that a subclass does not override. */
@@ -30,11 +29,6 @@ abstract class ForwardingStorage implements StateMachineStorage {
     @Override
     public ReadView openReadView() throws StorageException {
         return backend.openReadView();
-    }
-
-    @Override
-    public void copyTo(Path targetDirectory) throws StorageException {
-        backend.copyTo(targetDirectory);
     }
 
     @Override

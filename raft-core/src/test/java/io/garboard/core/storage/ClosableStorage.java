@@ -7,7 +7,6 @@ import io.garboard.spi.storage.StorageException;
 import io.garboard.spi.storage.StorageSize;
 import io.garboard.spi.storage.Table;
 import io.garboard.spi.storage.WriteBatch;
-import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /** An engine that is of no use once it is closed, nor are its views. */
@@ -60,11 +59,6 @@ public final class ClosableStorage implements StateMachineStorage {
                 view.close();
             }
         };
-    }
-
-    @Override
-    public void copyTo(Path targetDirectory) throws StorageException {
-        open().copyTo(targetDirectory);
     }
 
     @Override

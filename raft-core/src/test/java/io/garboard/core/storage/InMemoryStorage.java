@@ -7,7 +7,6 @@ import io.garboard.spi.storage.StorageException;
 import io.garboard.spi.storage.StorageSize;
 import io.garboard.spi.storage.Table;
 import io.garboard.spi.storage.WriteBatch;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -97,11 +96,6 @@ public final class InMemoryStorage implements StateMachineStorage {
     public ReadView openReadView() {
         openViews.incrementAndGet();
         return new View(committed);
-    }
-
-    @Override
-    public void copyTo(Path targetDirectory) {
-        throw new UnsupportedOperationException();
     }
 
     @Override

@@ -63,13 +63,10 @@ class BuiltInBackendsTest {
     }
 
     @Test
-    void aCopyThatWasBrokenOffIsRefused() throws StorageException, IOException {
-        Path copy = Files.createDirectory(directory.resolve("copy"));
-        try (StateMachineStorage storage = open(Files.createDirectory(directory.resolve("storage")), Map.of())) {
-            storage.copyTo(copy);
-        }
-        Files.delete(copy.resolve(EngineMarker.FILE_NAME)); // it is written last
-        assertThatThrownBy(() -> open(copy, Map.of()))
+    void dataWithoutItsMarkerIsRefused() throws StorageException, IOException {
+        open(directory, Map.of()).close();
+        Files.delete(directory.resolve(EngineMarker.FILE_NAME));
+        assertThatThrownBy(() -> open(directory, Map.of()))
                 .isInstanceOf(StorageException.class)
                 .hasMessageContaining("no ENGINE marker");
     }

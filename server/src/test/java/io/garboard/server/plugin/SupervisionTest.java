@@ -313,11 +313,7 @@ class SupervisionTest {
                                 .map(method -> type.getSimpleName() + "." + method.getName()))
                         .filter(name -> !REQUESTS.containsKey(name)))
                 .as("only methods that no request calls may lack a row in REQUESTS")
-                .containsOnly(
-                        "StateMachineStorage.commit",
-                        "StateMachineStorage.sync",
-                        "StateMachineStorage.copyTo",
-                        "StateMachineStorage.close");
+                .containsOnly("StateMachineStorage.commit", "StateMachineStorage.sync", "StateMachineStorage.close");
 
         serve(() -> {
             for (var row : REQUESTS.entrySet()) {

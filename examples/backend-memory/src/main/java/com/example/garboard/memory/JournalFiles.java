@@ -10,7 +10,6 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.Map;
-import java.util.stream.Stream;
 
 final class JournalFiles {
 
@@ -69,13 +68,6 @@ final class JournalFiles {
         }
     }
 
-    static void refuseUnlessEmpty(Path directory) throws IOException, StorageException {
-        try (Stream<Path> files = Files.list(directory)) {
-            if (files.findAny().isPresent()) {
-                throw new StorageException(Kind.REFUSED, directory + " is not empty: give an empty directory");
-            }
-        }
-    }
 
     static void deleteIfThere(Path path) {
         try {

@@ -1,7 +1,6 @@
 package com.example.garboard.memory;
 
 import io.garboard.spi.storage.DirectoryLock;
-import io.garboard.spi.storage.EngineMarker;
 import io.garboard.spi.storage.ReadView;
 import io.garboard.spi.storage.StateMachineStorage;
 import io.garboard.spi.storage.StorageException;
@@ -19,7 +18,7 @@ import java.nio.file.Path;
  *
  * <p>Each commit publishes {@code state} with one volatile write, so opening a view never blocks. The {@code writing}
  * lock is held while a batch is appended and published, and for the last step of a journal rewrite. The
- * {@code maintaining} lock is held throughout a rewrite or a copy, so that {@link #close} waits for them.
+ * {@code maintaining} lock is held throughout a rewrite, so that {@link #close} waits for it.
  */
 final class MemoryStorage implements StateMachineStorage {
 
@@ -139,22 +138,6 @@ final class MemoryStorage implements StateMachineStorage {
         return new StorageSize(journalBytes, Journal.HEADER_BYTES + state.liveBytes());
     }
 
-    @Override
-    public void copyTo(Path target) throws StorageException {
-        synchronized (maintaining) {
-            checkOpen();
-            try {
-                JournalFiles.refuseUnlessEmpty(target);
-                Path path = target.resolve(JOURNAL);
-                JournalFiles.write(state, path).close();
-                JournalFiles.forceDirectory(target);
-                // The marker is written last, so that an interrupted copy cannot be opened.
-                EngineMarker.mark(target, MemoryStorageProvider.NAME);
-            } catch (IOException e) {
-                throw JournalFiles.failure(target, e);
-            }
-        }
-    }
 
     /** Rewrites the journal once garbage exceeds live data by 64 KiB. Commits wait only for the final copy and swap. */
     @Override

@@ -10,7 +10,6 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.Assumptions;
 
 /** The settings that a subclass of {@link StateMachineStorageTck} supplies to the rules. */
 record BackendUnderTest(
@@ -20,17 +19,12 @@ record BackendUnderTest(
         Map<String, String> badOptionValues,
         Fullness fullness,
         boolean detectsBitFlips,
-        boolean supportsCopy,
         FileChoice mainFile,
         FileChoice headerFile) {
 
     /** Selects the file to corrupt in a closed storage's directory. */
     interface FileChoice {
         Path in(Path directory) throws IOException;
-    }
-
-    void assumeCopy() {
-        Assumptions.assumeTrue(supportsCopy, "the backend does not implement copyTo");
     }
 
     StateMachineStorage open(Path directory, List<Table> tables) throws StorageException {

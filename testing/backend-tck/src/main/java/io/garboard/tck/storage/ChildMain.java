@@ -47,7 +47,6 @@ public final class ChildMain {
     private void run(String command, List<String> arguments) throws Exception {
         switch (command) {
             case "hold" -> hold();
-            case "copy" -> copy(Path.of(arguments.get(0)));
             case "write" -> write(Long.parseLong(arguments.get(0)));
             case "read" -> arguments.stream().skip(1).forEach(name -> read(arguments.get(0), name));
             default -> throw new IllegalArgumentException(command);
@@ -73,15 +72,6 @@ public final class ChildMain {
         int ignored = System.in.read();
         storage.close();
         print(ignored < 0 ? "CLOSED" : "unexpected input");
-    }
-
-    /** Copies the storage into {@code target}. Prints "OPEN" before and "COPIED" after. */
-    private void copy(Path target) throws StorageException {
-        StateMachineStorage storage = open(directory);
-        print("OPEN");
-        storage.copyTo(target);
-        print("COPIED");
-        storage.close();
     }
 
     /** Commits numbered batches until killed. Prints "C n" after committing batch n, and "S n" after a sync. */

@@ -49,9 +49,6 @@ abstract class CloseRules extends Rules {
         assertIllegal(storage::sync);
         assertIllegal(storage::size);
         assertIllegal(() -> storage.reclaimSpace(1 << 20));
-        if (backend.supportsCopy()) {
-            assertIllegal(() -> storage.copyTo(directory("copy")));
-        }
     }
 
     @Test

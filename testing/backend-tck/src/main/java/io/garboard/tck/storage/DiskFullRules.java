@@ -50,24 +50,6 @@ abstract class DiskFullRules extends Rules {
     }
 
     @Test
-    void rule_832_a_copy_onto_a_full_disk_fails_and_the_storage_is_unharmed() throws Exception {
-        backend.assumeCopy();
-        try (SmallDisk disk = SmallDisk.mount(directory("disk"))) {
-            StateMachineStorage storage = open();
-            Model model = new Model();
-            for (int i = 0; i < 20; i++) {
-                apply(storage, model, batch(i));
-            }
-            disk.fillUp();
-            assertFails(FULL, () -> storage.copyTo(disk.directory("copy")));
-            model.assertHeldBy(storage, TABLES);
-            apply(storage, model, batch(100));
-            storage.copyTo(directory("copy with room"));
-            model.assertHeldBy(open(directory("copy with room")), TABLES);
-        }
-    }
-
-    @Test
     void rule_833_reclaimSpace_on_a_full_disk_fails_or_does_without_and_the_storage_is_unharmed() throws Exception {
         try (SmallDisk disk = SmallDisk.mount(directory("disk"))) {
             StateMachineStorage storage = open(disk.directory("storage"));

@@ -36,17 +36,14 @@ abstract class ModelRules extends Rules {
     private final class Run {
 
         private final SplittableRandom random;
-        private final Path parent;
         private final Deque<Held> held = new ArrayDeque<>();
         private final Model model = new Model();
-        private Path directory;
+        private final Path directory;
         private StateMachineStorage storage;
-        private int copies;
 
         Run(long seed) throws IOException, StorageException {
             random = new SplittableRandom(seed);
-            parent = directory("seed" + seed);
-            directory = directory("seed" + seed + "/original");
+            directory = directory("seed" + seed);
             storage = open(directory);
         }
 
@@ -60,12 +57,12 @@ abstract class ModelRules extends Rules {
                 }
             }
             releaseViews();
-            reopen(directory);
+            reopen();
             model.assertHeldBy(storage, TABLES);
             storage.close();
         }
 
-        private void operation(int kind) throws IOException, StorageException {
+        private void operation(int kind) throws StorageException {
             if (kind < 55) {
                 commit();
             } else if (kind < 70) {
@@ -78,11 +75,9 @@ abstract class ModelRules extends Rules {
                 storage.sync();
             } else if (kind < 95) {
                 storage.reclaimSpace(1L << random.nextInt(24));
-            } else if (kind < 98 || !backend.supportsCopy()) {
-                releaseViews();
-                reopen(directory);
             } else {
-                moveToCopy();
+                releaseViews();
+                reopen();
             }
         }
 
@@ -166,18 +161,10 @@ abstract class ModelRules extends Rules {
             held.clear();
         }
 
-        private void reopen(Path where) throws StorageException {
+        private void reopen() throws StorageException {
             storage.close();
-            directory = where;
-            storage = open(where);
+            storage = open(directory);
             model.assertHeldBy(storage, TABLES);
-        }
-
-        private void moveToCopy() throws IOException, StorageException {
-            Path target = java.nio.file.Files.createDirectory(parent.resolve("copy" + copies++));
-            storage.copyTo(target);
-            releaseViews();
-            reopen(target);
         }
     }
 }

@@ -51,14 +51,6 @@ public abstract class StateMachineStorageTck {
         return provider().options().stream().collect(Collectors.toMap(StorageOption::name, option -> "~ no value ~"));
     }
 
-    /**
-     * Whether the backend implements the optional {@code copyTo}; by default, whether it overrides that method. Return false if it
-     * overrides it only to refuse the call.
-     */
-    protected boolean supportsCopy() {
-        return CopySupport.isImplemented(provider(), options());
-    }
-
     /** Returns the data file of a closed storage that the kit corrupts. By default, this is the largest file. */
     protected Path mainFile(Path directory) throws IOException {
         return DamagedFile.largestIn(directory).path();
@@ -77,7 +69,6 @@ public abstract class StateMachineStorageTck {
                 badOptionValues(),
                 fullness(),
                 detectsBitFlips(),
-                supportsCopy(),
                 this::mainFile,
                 this::headerFile);
     }
@@ -134,13 +125,6 @@ public abstract class StateMachineStorageTck {
     @Nested
     final class Crashes extends CrashRules {
         Crashes() {
-            super(backend());
-        }
-    }
-
-    @Nested
-    final class Copies extends CopyRules {
-        Copies() {
             super(backend());
         }
     }

@@ -75,27 +75,18 @@ abstract class TableRules extends Rules {
     }
 
     @Test
-    void rule_524_a_table_that_is_not_listed_stays_untouched_through_copy_and_reclaim() throws Exception {
+    void rule_524_a_table_that_is_not_listed_stays_untouched_through_reclaim() throws Exception {
         Path directory = directory("storage");
         StateMachineStorage first = open(directory);
         put(first, OTHER, "k", "v");
         first.close();
 
-        Path copy = directory("copy");
         StateMachineStorage second = open(directory, List.of(LOG));
         writeAndDelete(second);
-        if (backend.supportsCopy()) {
-            second.copyTo(copy);
-        } else {
-            assertFails(StorageException.Kind.REFUSED, () -> second.copyTo(copy));
-        }
         reclaimAll(second);
         second.close();
 
         assertThat(get(open(directory), OTHER, "k")).isEqualTo("v");
-        if (backend.supportsCopy()) {
-            assertThat(get(open(copy), OTHER, "k")).isEqualTo("v");
-        }
     }
 
     private static void writeAndDelete(StateMachineStorage storage) throws StorageException {

@@ -1,6 +1,5 @@
 package io.garboard.tck.storage;
 
-import io.garboard.spi.storage.EngineMarker;
 import io.garboard.spi.storage.ReadView;
 import io.garboard.spi.storage.StateMachineStorage;
 import io.garboard.spi.storage.StorageConfig;
@@ -11,8 +10,6 @@ import io.garboard.spi.storage.Table;
 import io.garboard.spi.storage.WriteBatch;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -180,46 +177,6 @@ final class ReferenceStorage implements StateMachineStorage {
             }
         }
         return new ReferenceView(this, defect == Defect.SHOWS_COMMITS_LATE ? before : state);
-    }
-
-    @Override
-    public void copyTo(Path target) throws StorageException {
-        checkOpen();
-        try {
-            String[] there = target.toFile().list();
-            if (there == null || (there.length > 0 && defect != Defect.COPIES_OVER_FILES)) {
-                throw new StorageException(Kind.REFUSED, target + " is not empty");
-            }
-            if (defect == Defect.MARKS_A_COPY_FIRST) {
-                EngineMarker.mark(target, ReferenceProvider.NAME);
-            }
-            new ReferenceFile(target, defect).write(toCopy());
-            EngineMarker.mark(target, ReferenceProvider.NAME);
-        } catch (IOException e) {
-            throw ReferenceProvider.ioFailure(config, e);
-        }
-    }
-
-    private ReferenceState toCopy() {
-        ReferenceState copied = state.successor();
-        if (defect == Defect.COPIES_LISTED_ROWS_IN_PART
-                && !copied.rows(config.tables().get(0)).isEmpty()) {
-            Table first = config.tables().get(0);
-            copied.remove(first.name(), copied.rows(first).lastKey());
-        }
-        if (defect == Defect.COPIES_TABLES_AT_DIFFERENT_MOMENTS) {
-            ReferenceState later = state;
-            for (int i = 0; i < 1000 && later == state; i++) {
-                Thread.onSpinWait();
-            }
-            copied.tables()
-                    .putAll(Map.of(
-                            "key",
-                            state.rows(config.tables().get(0)),
-                            "meta",
-                            before.rows(config.tables().get(1))));
-        }
-        return copied;
     }
 
     @Override
