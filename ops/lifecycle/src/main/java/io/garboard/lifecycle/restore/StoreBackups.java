@@ -139,7 +139,7 @@ public final class StoreBackups implements Backups {
             }
             Set<String> restoreIds = RestoreRecord.read(store).stream()
                     .filter(record -> record.isBackedUp(catalog))
-                    .map(RestoreRecord::id)
+                    .map(record -> setting == null ? record.id() : setting.ownSpelling(record.id()))
                     .collect(Collectors.toSet());
             List<StoredLineage> heads = catalog.heads();
             return new Listing(
@@ -187,9 +187,12 @@ public final class StoreBackups implements Backups {
         } catch (IOException e) {
             return ErrorText.of(e);
         }
-        return new RejectionRecord(setting.values().marker()).isIn(store())
-                ? "it was rejected before. Remove the setting, or change its id to try it again"
-                : "";
+        for (String marker : setting.values().spellings()) {
+            if (new RejectionRecord(marker).isIn(store())) {
+                return "it was rejected before. Remove the setting, or change its id to try it again";
+            }
+        }
+        return "";
     }
 
     private BackupStore store() throws IOException {

@@ -66,6 +66,11 @@ public record ClusterGoal(
             return Decision.restore(id);
         }
 
+        /** Returns this setting's id if the recorded one stands for it, and otherwise the recorded one. */
+        public String ownSpelling(String recordedId) {
+            return decision().isIn(List.of(Decision.restore(recordedId).marker())) ? id : recordedId;
+        }
+
         /** Whether the setting asks for the newest backup, by naming no time, revision or timeline. */
         public boolean isOfNewest() {
             return to == null && revision == 0 && timeline.isEmpty();
@@ -93,8 +98,7 @@ public record ClusterGoal(
     public record ContinueFrom(String id, String member) {
 
         /**
-         * Whether the cluster may continue from another member, or without data, if the named member has none. This is
-         * encoded in the id, because earlier releases refuse unknown keys in this section of the config file.
+         * Whether the cluster may continue from another member, or without data, if the named member has none.
          */
         public boolean isDisposable() {
             return id.startsWith("disposable-");

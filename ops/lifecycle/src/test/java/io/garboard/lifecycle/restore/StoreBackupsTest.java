@@ -6,6 +6,8 @@ import io.garboard.backup.BackupConfig;
 import io.garboard.backup.BackupFile;
 import io.garboard.backup.BackupProviders;
 import io.garboard.backup.DirectoryStoreProvider;
+import io.garboard.backup.RejectionRecord;
+import io.garboard.backup.RestoreRecord;
 import io.garboard.backup.TimelineLink;
 import io.garboard.core.command.EncryptionState;
 import io.garboard.core.datadir.BackendOpener;
@@ -123,6 +125,24 @@ class StoreBackupsTest {
         assertThat(backups.list(new ClusterGoal.Restore("a", START.plusSeconds(10), 0, ""))
                         .impossible())
                 .isEmpty();
+    }
+
+    @Test
+    void aRestoreThatTheStoreHasRecordedAsInfinityStaysSpent(@TempDir Path directory) throws IOException {
+        addFull(directory, 10, false);
+        BackupStore store = open(directory, false);
+        ClusterGoal.Restore setting = new ClusterGoal.Restore("12e45678", null, 0, "");
+        new RestoreRecord(5, "34e56789").writeTo(store);
+        assertThat(on(store).list(setting).restoreIds()).doesNotContain(setting.id());
+        assertThat(on(store).list(setting).impossible()).isEmpty();
+
+        new RestoreRecord(6, "Infinity").writeTo(store);
+        new RejectionRecord(new ClusterGoal.Restore("Infinity", null, 0, "")
+                        .values()
+                        .marker())
+                .writeTo(store);
+        assertThat(on(store).list(setting).restoreIds()).contains(setting.id());
+        assertThat(on(store).list(setting).impossible()).contains("rejected before");
     }
 
     private static final class UnusedHost implements StoreBackups.Host {
