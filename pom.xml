@@ -68,7 +68,7 @@
     <logback.version>1.5.38</logback.version>
     <selenium.version>4.53.0</selenium.version>
     <d3-hierarchy.version>3.1.2</d3-hierarchy.version>
-    <snakeyaml-engine.version>2.10</snakeyaml-engine.version>
+    <snakeyaml-engine.version>3.2</snakeyaml-engine.version>
     <picocli.version>4.7.7</picocli.version>
     <jspecify.version>1.0.0</jspecify.version>
     <errorprone-annotations.version>2.50.0</errorprone-annotations.version>

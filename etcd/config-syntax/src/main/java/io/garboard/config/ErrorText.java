@@ -43,8 +43,11 @@ public final class ErrorText {
         return text;
     }
 
-    private static String reason(FileSystemException failure) {
-        if (failure instanceof NoSuchFileException) {
+    /** Returns the cause without the path, for a message that names the file itself. */
+    public static String reason(FileSystemException failure) {
+        if (failure.getReason() != null) {
+            return failure.getReason();
+        } else if (failure instanceof NoSuchFileException) {
             return "no such file or directory; check the path";
         } else if (failure instanceof AccessDeniedException) {
             return "permission denied; check the owner and mode";

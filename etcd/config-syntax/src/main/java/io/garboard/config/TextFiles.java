@@ -3,20 +3,21 @@ package io.garboard.config;
 import io.garboard.spi.encryption.KeyServiceException;
 import io.garboard.spi.encryption.KeyServiceOption;
 import io.garboard.spi.encryption.KeyServiceOptions;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.Reader;
+import java.io.StringWriter;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.charset.CharacterCodingException;
-import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.AccessDeniedException;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Arrays;
-import java.util.List;
 import java.util.Optional;
+import org.snakeyaml.engine.v2.api.YamlUnicodeReader;
 
 /** Reads text files as editors and shells save them: UTF-8, or UTF-16 with a byte order mark (BOM). */
 public final class TextFiles {
@@ -29,13 +30,12 @@ public final class TextFiles {
      * @throws IOException if it cannot be read; for common causes the message gives a remedy, but not the file's name
      */
     public static String read(Path file) throws IOException {
-        try {
-            ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(file));
-            return skipBom(bytes).newDecoder().decode(bytes).toString();
-        } catch (NoSuchFileException e) {
-            throw new IOException("no such file; check the path", e);
-        } catch (AccessDeniedException e) {
-            throw new IOException("permission denied; check its owner and mode", e);
+        try (Reader reader = new YamlUnicodeReader(new ByteArrayInputStream(Files.readAllBytes(file)))) {
+            StringWriter text = new StringWriter();
+            reader.transferTo(text);
+            return text.toString();
+        } catch (FileSystemException e) {
+            throw new IOException(ErrorText.reason(e), e);
         } catch (CharacterCodingException e) {
             throw new IOException("invalid encoding; save it as UTF-8", e);
         }
@@ -44,7 +44,13 @@ public final class TextFiles {
     /** Returns the content as UTF-8 without a BOM, and never as a String. The caller must wipe the array. */
     public static byte[] readSecret(Path file) throws IOException {
         ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(file));
-        CharBuffer chars = skipBom(bytes).decode(bytes);
+        // The reader only takes the BOM here, since nobody could wipe the buffer through which it decodes.
+        YamlUnicodeReader reader = new YamlUnicodeReader(new ByteArrayInputStream(bytes.array()));
+        var unused = reader.read(new char[0]);
+        CharBuffer chars = reader.getEncoding().decode(bytes);
+        if (chars.hasRemaining() && chars.charAt(0) == '\uFEFF') {
+            chars.position(1);
+        }
         ByteBuffer utf8 = ByteBuffer.allocate(3 * chars.length());
         StandardCharsets.UTF_8.newEncoder().encode(chars, utf8, true);
         byte[] content = Arrays.copyOf(utf8.array(), utf8.position());
@@ -61,16 +67,5 @@ public final class TextFiles {
         } catch (InvalidPathException e) {
             throw options.badValue(option, "a path");
         }
-    }
-
-    private static Charset skipBom(ByteBuffer bytes) {
-        for (Charset charset : List.of(StandardCharsets.UTF_8, StandardCharsets.UTF_16LE, StandardCharsets.UTF_16BE)) {
-            ByteBuffer bom = charset.encode("\uFEFF");
-            if (bytes.limit() >= bom.limit() && bytes.slice(0, bom.limit()).equals(bom)) {
-                bytes.position(bom.limit());
-                return charset;
-            }
-        }
-        return StandardCharsets.UTF_8;
     }
 }

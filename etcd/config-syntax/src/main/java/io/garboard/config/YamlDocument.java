@@ -18,6 +18,7 @@ import org.snakeyaml.engine.v2.nodes.NodeTuple;
 import org.snakeyaml.engine.v2.nodes.ScalarNode;
 import org.snakeyaml.engine.v2.nodes.SequenceNode;
 import org.snakeyaml.engine.v2.nodes.Tag;
+import org.snakeyaml.engine.v2.schema.JsonSchema;
 
 /**
  * Parses a YAML configuration file much as etcd does: the first document counts, merge keys apply, and the last of
@@ -31,7 +32,6 @@ public final class YamlDocument {
     private final List<String> ambiguities = new ArrayList<>();
     private final List<Ignored> ignored = new ArrayList<>();
     private final Optional<Node> root;
-    private final Map<String, String> literal = new LinkedHashMap<>();
 
     /** Parses {@code text}. Error messages use {@code file} as its name. */
     public YamlDocument(String text, String file) throws InvalidConfigException {
@@ -39,14 +39,6 @@ public final class YamlDocument {
         List<Node> documents = compose(text);
         this.root = documents.stream().findFirst();
         if (root.isPresent()) {
-            if (root.get() instanceof MappingNode mapping) {
-                for (NodeTuple field : mapping.getValue()) {
-                    if (field.getKeyNode() instanceof ScalarNode key
-                            && field.getValueNode() instanceof ScalarNode value) {
-                        literal.put(key.getValue(), value.getValue());
-                    }
-                }
-            }
             resolve(root.get(), "", 0);
         }
         if (documents.size() > 1) {
@@ -77,11 +69,6 @@ public final class YamlDocument {
         return root;
     }
 
-    /** Returns the scalar value of the top-level key with exactly this name, ignoring merge keys; empty if none. */
-    public String literal(String key) {
-        return literal.getOrDefault(key, "");
-    }
-
     /** Returns a message for each value that was ignored: a duplicate key, a merge conflict or a second document. */
     public List<String> ambiguities() {
         return List.copyOf(ambiguities);
@@ -91,48 +78,23 @@ public final class YamlDocument {
         return ((ScalarNode) field.getKeyNode()).getValue();
     }
 
-    private List<Node> compose(String original) throws InvalidConfigException {
-        StringBuilder text = new StringBuilder(original);
-        while (true) {
-            try {
-                List<Node> documents = new ArrayList<>();
-                new Compose(LoadSettings.builder().build())
-                        .composeAllFromString(text.toString())
-                        .forEach(documents::add);
-                documents.removeIf(document -> document.getTag().equals(Tag.NULL));
-                return documents;
-            } catch (MarkedYamlEngineException e) {
-                Optional<Mark> mark = e.getProblemMark();
-                if (mark.isEmpty() || !replaceTab(text, mark.get())) {
-                    // Omit the alias's name: it may be an unquoted password that starts with *.
-                    String problem = e.getProblem().replaceFirst("(undefined alias).*", "$1");
-                    throw new InvalidConfigException(
-                            file + " is not YAML" + line(mark) + ": " + problem + "; check indentation and quotes");
-                }
-            } catch (YamlEngineException e) {
-                throw new InvalidConfigException(file + " is not YAML: " + e.getMessage(), e);
-            }
+    private List<Node> compose(String text) throws InvalidConfigException {
+        // The JSON schema leaves merge keys to flatten: the parser's own merging would hide their conflicts.
+        LoadSettings settings =
+                LoadSettings.builder().setSchema(new JsonSchema()).build();
+        try {
+            List<Node> documents = new ArrayList<>();
+            new Compose(settings).composeAllFromString(text).forEach(documents::add);
+            documents.removeIf(document -> document.getTag().equals(Tag.NULL));
+            return documents;
+        } catch (MarkedYamlEngineException e) {
+            // Omit the alias's name: it may be an unquoted password that starts with *.
+            String problem = e.getProblem().replaceFirst("(undefined alias).*", "$1");
+            throw new InvalidConfigException(file + " is not YAML" + line(e.getProblemMark()) + ": " + problem
+                    + "; check indentation and quotes");
+        } catch (YamlEngineException e) {
+            throw new InvalidConfigException(file + " is not YAML: " + e.getMessage(), e);
         }
-    }
-
-    /**
-     * Replaces the tab at {@code mark} with a space, unless it is indentation, and returns whether it did. YAML allows
-     * tabs between tokens, but SnakeYAML rejects them.
-     */
-    private static boolean replaceTab(StringBuilder text, Mark mark) {
-        int index = text.offsetByCodePoints(0, mark.getIndex());
-        if (index == text.length() || text.charAt(index) != '\t') {
-            return false;
-        }
-        String before = text.substring(text.lastIndexOf("\n", index) + 1, index);
-        String after = text.substring(index).lines().findFirst().orElse("").strip();
-        // Indentation means nothing in a JSON file.
-        boolean json = text.charAt(0) == '{';
-        if (!json && before.isBlank() && !after.isEmpty() && !after.startsWith("#")) {
-            return false;
-        }
-        text.setCharAt(index, ' ');
-        return true;
     }
 
     private void resolve(Node node, String section, int depth) throws InvalidConfigException {

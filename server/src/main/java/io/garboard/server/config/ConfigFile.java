@@ -49,7 +49,7 @@ final class ConfigFile {
      */
     static FlagValues read(Path file, UnaryOperator<String> texts, FlagValues beside, List<String> warnings)
             throws ConfigException {
-        ConfigFile reader = read(file, warnings, true);
+        ConfigFile reader = parse(file, warnings);
         FlagValues inFile = reader.values.build().mapTexts(texts);
         FlagValues all = inFile.withOwnOf(beside);
         for (Flag flag : ServerFlags.all()) {
@@ -62,12 +62,12 @@ final class ConfigFile {
         return all;
     }
 
-    /** Reads a partial configuration, such as a cluster file. Skips the check of the data directory. */
+    /** Reads a partial configuration, such as a cluster file. */
     static FlagValues readPart(Path file, List<String> warnings) throws ConfigException {
-        return read(file, warnings, false).values.build();
+        return parse(file, warnings).values.build();
     }
 
-    private static ConfigFile read(Path file, List<String> warnings, boolean whole) throws ConfigException {
+    private static ConfigFile parse(Path file, List<String> warnings) throws ConfigException {
         String text;
         try {
             text = TextFiles.read(file);
@@ -75,11 +75,11 @@ final class ConfigFile {
             throw new ConfigException("cannot read configuration file " + file + ": " + e.getMessage(), e);
         }
         ConfigFile reader = new ConfigFile(file, warnings);
-        reader.readAll(text, whole);
+        reader.readAll(text);
         return reader;
     }
 
-    private void readAll(String text, boolean whole) throws ConfigException {
+    private void readAll(String text) throws ConfigException {
         YamlDocument document;
         try {
             document = new YamlDocument(text, file.toString());
@@ -99,31 +99,6 @@ final class ConfigFile {
             } else {
                 readSection(key, section, field.getValueNode());
             }
-        }
-        if (whole) {
-            refuseMovedData(document, values.build(), Path.of(""));
-        }
-    }
-
-    /**
-     * Keeps an upgraded member from starting empty: rejects the file if earlier releases derive another data directory
-     * from it, which may hold data. Release 682fa369 ignores YAML merge keys, and keys that are not in lower case.
-     */
-    static void refuseMovedData(YamlDocument document, FlagValues flags, Path workingDirectory) throws ConfigException {
-        if (!document.literal("data-dir").isEmpty()) {
-            return;
-        }
-        String name = document.literal("name");
-        Path before = workingDirectory.resolve((name.isEmpty() ? "default" : name) + ".garboard");
-        Path now = workingDirectory.resolve(
-                flags.string("data-dir").isEmpty() ? flags.string("name") + ".garboard" : flags.string("data-dir"));
-        if (ConfigLoader.mayHoldData(before)
-                && !before.toAbsolutePath()
-                        .normalize()
-                        .equals(now.toAbsolutePath().normalize())) {
-            throw new ConfigException(
-                    "the configuration file names the data directory " + now + ", but earlier releases read it as "
-                            + before + ", which holds data: add a top-level data-dir key with the one to use");
         }
     }
 

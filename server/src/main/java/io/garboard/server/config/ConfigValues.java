@@ -4,8 +4,6 @@ import io.garboard.config.Durations;
 import io.garboard.config.YamlDocument;
 import io.garboard.config.YamlScalars;
 import io.garboard.server.flags.Flag;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
 import org.snakeyaml.engine.v2.nodes.CollectionNode;
@@ -35,11 +33,11 @@ final class ConfigValues {
     /** Returns the value in command-line syntax, or an empty string if the flag keeps its default. */
     static String text(String flag, Flag.Type type, Node value) {
         String text = text(value);
-        String number = asNumber(value, text);
-        if (isNumeric(type) || identifiesData(flag, number) || identifiesDecision(flag, number)) {
-            text = number;
+        // continue-from-member must match a name.
+        if (isNumeric(type) || identifiesData(flag) || flag.equals("continue-from-member")) {
+            text = asNumber(value, text);
         }
-        if (isNull(value) && !(OTHER_NULLS.contains(text) && identifiesData(flag, text))) {
+        if (isNull(value) && !(OTHER_NULLS.contains(text) && identifiesData(flag))) {
             return "";
         }
         if (flag.equals("self-signed-cert-validity") && text.equals("0")) {
@@ -74,7 +72,7 @@ final class ConfigValues {
         };
     }
 
-    /** Normalizes a YAML float, so 1.10 becomes 1.1. etcd and earlier releases compute ids from that form. */
+    /** Normalizes a YAML float, so 1.10 becomes 1.1. etcd computes ids from that form. */
     private static String asNumber(Node value, String text) {
         return value.getTag().equals(Tag.FLOAT) && text.matches("-?\\d+(\\.\\d*)?([eE][-+]?\\d+)?")
                 ? Double.toString(Double.parseDouble(text))
@@ -91,26 +89,9 @@ final class ConfigValues {
         return list.getValue().stream().map(ConfigValues::text).toList();
     }
 
-    /**
-     * Returns whether the value locates or identifies the member's data. Such a value is read as earlier releases read
-     * it ({@code ~} is text, and 1.10 is 1.1), so that an upgraded member still finds its data.
-     */
-    private static boolean identifiesData(String flag, String text) {
-        return switch (flag) {
-            case "name", "initial-cluster-token" -> true;
-            case "data-dir", "wal-dir" -> Files.isDirectory(Path.of(text));
-            default -> false;
-        };
-    }
-
-    /**
-     * Returns whether a restore or continue-from value must be normalized like a YAML float. This applies to the member
-     * name, which must match {@code name}. It also applies to an id such as 12e45678, which earlier releases recorded
-     * as Infinity: under another id, the operation would run again.
-     */
-    private static boolean identifiesDecision(String flag, String number) {
-        return flag.equals("continue-from-member")
-                || ((flag.equals("restore-id") || flag.equals("continue-from-id")) && number.endsWith("Infinity"));
+    /** Returns whether ids are computed from the value. Stored data depends on its reading: ~ is text, 1.10 is 1.1. */
+    private static boolean identifiesData(String flag) {
+        return flag.equals("name") || flag.equals("initial-cluster-token");
     }
 
     private static String withUnit(String duration) {

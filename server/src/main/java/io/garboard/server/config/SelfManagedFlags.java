@@ -211,8 +211,7 @@ public final class SelfManagedFlags {
     }
 
     /**
-     * Warns of a restore or continue-from setting with empty values, which a script with unset variables writes. It is
-     * not an error, because earlier releases accept it.
+     * Warns of a restore or continue-from setting with empty values, which a script with unset variables writes.
      */
     private void warnOfEmpty(FlagValues values, boolean restores, boolean continues) {
         List<String> empty = SETTINGS.stream()

@@ -3,7 +3,6 @@ package io.garboard.server.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.garboard.config.YamlDocument;
 import io.garboard.core.member.state.MemberConfig;
 import io.garboard.proxy.tls.TlsConfig;
 import io.garboard.server.flags.FlagValues;
@@ -46,30 +45,13 @@ class ConfigFileTest {
         assertThat(ConfigLoader.defaultDataDir(directory, "n")).hasFileName("n.garboard");
     }
 
-    @Test
-    void aKeyThatWasIgnoredDoesNotStartAnEmptyMember() throws Exception {
-        Files.createDirectories(directory.resolve("default.garboard/member/storage"));
-        for (String yaml : List.of("<<: {data-dir: merged}", "Data-Dir: other", "Name: other")) {
-            FlagValues flags =
-                    ConfigFile.readPart(Files.writeString(directory.resolve("c.yml"), yaml), new ArrayList<>());
-            assertThatThrownBy(() -> ConfigFile.refuseMovedData(new YamlDocument(yaml, "c.yml"), flags, directory))
-                    .hasMessageContaining("default.garboard, which holds data");
-        }
-    }
-
     /** Another user's data directory cannot be entered. A loop of links gives root an error too. */
     @Test
     void aDirectoryThatCannotBeExaminedIsNotPassedOver() throws Exception {
-        for (String name : List.of("n.etcd", "default.garboard")) {
-            Files.createSymbolicLink(
-                    Files.createDirectory(directory.resolve(name)).resolve("member"), Path.of("member"));
-        }
+        Files.createSymbolicLink(
+                Files.createDirectory(directory.resolve("n.etcd")).resolve("member"), Path.of("member"));
         assertThatThrownBy(() -> ConfigLoader.defaultDataDir(directory, "n"))
                 .hasMessageContaining("n.etcd to use its data");
-        String yaml = "Name: other";
-        FlagValues flags = ConfigFile.readPart(Files.writeString(directory.resolve("c.yml"), yaml), new ArrayList<>());
-        assertThatThrownBy(() -> ConfigFile.refuseMovedData(new YamlDocument(yaml, "c.yml"), flags, directory))
-                .hasMessageContaining("default.garboard, which holds data");
     }
 
     @Test
@@ -239,9 +221,13 @@ class ConfigFileTest {
         assertThat(flags.string("restore-timeline")).isEqualTo("12e45678");
         assertThat(flags.strings("backend-option")).containsExactly("version=1.10");
         assertThat(flags.string("data-dir")).isEqualTo("1.10");
-        assertThat(flags.string("restore-id"))
-                .as("as releases have recorded it")
-                .isEqualTo("Infinity");
+        assertThat(flags.string("restore-id")).isEqualTo("12e45678");
+    }
+
+    @Test
+    void aTabAsIndentationIsRefusedWithItsLine() {
+        assertThatThrownBy(() -> load("name: a\nsocket-options:\n\treuse-port: true"))
+                .hasMessageContainingAll("line 3", "TAB");
     }
 
     @Test
