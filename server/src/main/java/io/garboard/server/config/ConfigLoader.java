@@ -97,8 +97,10 @@ public final class ConfigLoader {
             throws ConfigException {
         for (Map.Entry<String, Flag> miss : Environment.nearMisses(environment).entrySet()) {
             Flag meant = miss.getValue();
-            if ((meant.isOwn() || !besideFile)
-                    && NearMisses.isLost(meant, environment.getOrDefault(miss.getKey(), ""), values)) {
+            String text = environment.getOrDefault(miss.getKey(), "");
+            // Even beside the right name: the two may differ, and this one may be the stricter.
+            boolean isLeftover = !text.isEmpty() && Environment.hasEtcdsPrefix(miss.getKey(), meant);
+            if (isLeftover || ((meant.isOwn() || !besideFile) && NearMisses.isLost(meant, text, values))) {
                 throw new ConfigException("unknown environment variable " + miss.getKey() + ": rename it to "
                         + meant.environmentVariable() + ", or unset it");
             }
@@ -136,9 +138,9 @@ public final class ConfigLoader {
             if (flags.isExplicit(flag.name())) {
                 ignored.add("--" + flag.name());
             }
-            Environment.variablesOf(flag).stream()
-                    .filter(variable -> !environment.getOrDefault(variable, "").isEmpty())
-                    .forEach(ignored::add);
+            if (!environment.getOrDefault(flag.environmentVariable(), "").isEmpty()) {
+                ignored.add(flag.environmentVariable());
+            }
         }
         return ignored.isEmpty()
                 ? List.of()
@@ -260,7 +262,7 @@ public final class ConfigLoader {
     }
 
     /** Returns whether the directory contains {@code member}, or cannot be searched, such as another user's. */
-    static boolean mayHoldData(Path dataDir) {
+    private static boolean mayHoldData(Path dataDir) {
         return Files.isDirectory(dataDir) && !Files.notExists(dataDir.resolve("member"));
     }
 }

@@ -25,13 +25,6 @@ public final class Environment {
 
     private Environment() {}
 
-    /** Returns the variables that set a flag. If there are two, the {@code ETCD_} one is deprecated. */
-    public static List<String> variablesOf(Flag flag) {
-        return ServerFlags.OWN.contains(flag.name())
-                ? List.of(flag.variable(ETCD_PREFIX), flag.environmentVariable())
-                : List.of(flag.environmentVariable());
-    }
-
     /**
      * Sets flags in {@code builder} from environment variables. Fails if one conflicts with the command line. The
      * {@code GARBOARD_} variable of a flag in {@link ServerFlags#OWN} may repeat the flag's value.
@@ -41,7 +34,7 @@ public final class Environment {
     public static List<String> apply(Map<String, String> environment, FlagValues.Builder builder) throws FlagException {
         Map<String, Flag> byVariable = new HashMap<>();
         for (Flag flag : ServerFlags.all()) {
-            variablesOf(flag).forEach(variable -> byVariable.put(variable, flag));
+            byVariable.put(flag.environmentVariable(), flag);
         }
         List<String> warnings = new ArrayList<>();
         for (Map.Entry<String, String> entry : new TreeMap<>(environment).entrySet()) {
@@ -63,7 +56,7 @@ public final class Environment {
         own.keySet()
                 .retainAll(ServerFlags.all().stream()
                         .filter(Flag::isOwn)
-                        .flatMap(flag -> variablesOf(flag).stream())
+                        .map(Flag::environmentVariable)
                         .toList());
         return own;
     }
@@ -76,11 +69,16 @@ public final class Environment {
             String prefix = variable.substring(0, name).toUpperCase(Locale.ROOT);
             if (prefix.equals(ETCD_PREFIX) || Suggestions.distance(prefix, OWN_PREFIX) <= 1) {
                 NearMisses.flag(variable.substring(name))
-                        .filter(flag -> !variablesOf(flag).contains(variable))
+                        .filter(flag -> !flag.environmentVariable().equals(variable))
                         .ifPresent(flag -> misses.put(variable, flag));
             }
         }
         return misses;
+    }
+
+    /** Whether the variable names a flag of {@link ServerFlags#OWN} with etcd's prefix. */
+    public static boolean hasEtcdsPrefix(String variable, Flag meant) {
+        return ServerFlags.OWN.contains(meant.name()) && variable.equals(meant.variable(ETCD_PREFIX));
     }
 
     private static void applyOne(
@@ -103,15 +101,15 @@ public final class Environment {
                 warnings.add("unrecognized environment variable " + variable);
             }
         } else if (builder.isExplicit(flag.name())) {
-            if (!variable.startsWith(OWN_PREFIX) || !ServerFlags.OWN.contains(flag.name())) {
+            if (!ServerFlags.OWN.contains(flag.name())) {
                 throw shadowed(variable);
             }
             FlagValues.Builder given = new FlagValues.Builder();
             if (!value.isEmpty()) {
                 set(flag, variable, value, given);
                 if (!given.build().hasSameValue(flag.name(), builder.build())) {
-                    throw new FlagException(variable + " conflicts with --" + flag.name() + " or "
-                            + flag.variable(ETCD_PREFIX) + ", which has another value: remove one of them");
+                    throw new FlagException(variable + " conflicts with --" + flag.name()
+                            + ", which has another value: remove one of them");
                 }
             }
         } else if (!value.isEmpty()) {

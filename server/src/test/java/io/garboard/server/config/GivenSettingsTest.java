@@ -31,7 +31,7 @@ class GivenSettingsTest {
     void ownFlagsAndVariablesApplyBesideAFile() throws Exception {
         ConfigLoader.Parsed parsed = parse(
                 "name: n;encryption-config:;plugin-dir: p;backend: sqlite",
-                Map.of("GARBOARD_BACKUP_CONFIG", "b", "ETCD_SELF_MANAGED", "true"),
+                Map.of("GARBOARD_BACKUP_CONFIG", "b", "GARBOARD_SELF_MANAGED", "true"),
                 "--encryption-config=e",
                 "--plugin-dir=",
                 "--backend=sqlite");
@@ -146,6 +146,16 @@ class GivenSettingsTest {
         for (String variable : variables) {
             assertThat(ConfigLoader.parse(List.of(), Map.of(variable, "x")).request())
                     .isEqualTo(ConfigLoader.Request.SERVE);
+        }
+    }
+
+    @Test
+    void etcdsPrefixOnOneOfOurFlagsIsRefusedEvenBesideItsSuccessor() {
+        String old = "ETCD_CLIENT_CERT_ALLOWED_CN";
+        String successor = "GARBOARD_CLIENT_CERT_ALLOWED_CN";
+        for (Map<String, String> environment : List.of(Map.of(old, "a"), Map.of(old, "a", successor, "a,b"))) {
+            assertThatThrownBy(() -> ConfigLoader.parse(List.of(), environment))
+                    .hasMessageContaining(old + ": rename it to " + successor);
         }
     }
 }

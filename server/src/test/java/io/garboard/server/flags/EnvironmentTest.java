@@ -34,22 +34,13 @@ class EnvironmentTest {
     }
 
     @Test
-    void ourOwnFlagsTakeEitherPrefixButOnlyOneValue() throws FlagException {
-        assertThat(apply(
-                        "GARBOARD_SELF_MANAGED",
-                        "true",
-                        "ETCD_RESTORE_ID",
-                        "a",
-                        "GARBOARD_RESTORE_ID",
-                        "a",
-                        "GARBOARD_RESTORE_TO_REVISION",
-                        "020"))
+    void ourOwnVariableMayRepeatItsFlagButNotContradictIt() throws FlagException {
+        values.set(ServerFlags.get("restore-id"), "a");
+        assertThat(apply("GARBOARD_RESTORE_ID", "a", "GARBOARD_RESTORE_TO_REVISION", "020"))
                 .isEmpty();
-        assertThat(values.build().bool("self-managed")).isTrue();
-        assertThat(values.build().string("restore-id")).isEqualTo("a");
         assertThat(values.build().number("restore-to-revision")).isEqualTo(20);
         assertThatThrownBy(() -> apply("GARBOARD_RESTORE_ID", "b"))
-                .hasMessageStartingWith("GARBOARD_RESTORE_ID conflicts with --restore-id or ETCD_RESTORE_ID");
+                .hasMessageStartingWith("GARBOARD_RESTORE_ID conflicts with --restore-id");
     }
 
     private static String sample(Flag.Type type) {

@@ -79,7 +79,7 @@ final class SickMemberTest {
 
     private void addConsole(ServerProcess member) {
         consoles.put(member, "http://localhost:" + ServerProcess.somePort());
-        member.environment(Map.of("ETCD_CONSOLE_LISTEN_URL", consoles.get(member)));
+        member.environment(Map.of("GARBOARD_CONSOLE_LISTEN_URL", consoles.get(member)));
     }
 
     private Browser browser(ServerProcess member) throws IOException {
