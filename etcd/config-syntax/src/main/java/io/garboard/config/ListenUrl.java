@@ -1,10 +1,10 @@
 package io.garboard.config;
 
+import com.google.common.net.HostAndPort;
+import com.google.common.net.InetAddresses;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.Locale;
-import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /**
  * A URL as etcd's flags take it: {@code http://HOST:PORT}, {@code https://HOST:PORT}, {@code unix://PATH} or
@@ -15,9 +15,6 @@ import java.util.stream.Stream;
  * @param path the file of a unix socket (the URL's host and path concatenated, as in etcd); empty otherwise
  */
 public record ListenUrl(Scheme scheme, String host, int port, String path) {
-
-    private static final Pattern IPV4 = Pattern.compile("(\\d{1,3})\\.(\\d{1,3})\\.(\\d{1,3})\\.(\\d{1,3})");
-    private static final Pattern PORT = Pattern.compile("0*\\d{1,5}");
 
     public enum Scheme {
         HTTP,
@@ -89,22 +86,22 @@ public record ListenUrl(Scheme scheme, String host, int port, String path) {
 
     private static ListenUrl tcp(Scheme scheme, String rest, String text) {
         int slash = rest.indexOf('/');
-        String authority = slash < 0 ? rest : rest.substring(0, slash);
-        int colon = authority.lastIndexOf(':');
-        boolean bracketed = authority.startsWith("[") && authority.lastIndexOf(']') == colon - 1;
-        boolean oneColon = colon >= 0 && (bracketed || authority.indexOf(':') == colon);
-        String port = authority.substring(colon + 1);
-        if (!oneColon
-                || authority.indexOf(' ') >= 0
-                || !PORT.matcher(port).matches()
-                || Integer.parseInt(port) > 65535) {
-            throw new IllegalArgumentException("URL address does not have the form \"host:port\": " + text);
+        String malformed = "URL address does not have the form \"host:port\": " + text;
+        HostAndPort address;
+        try {
+            // etcd allows brackets around any host, and Guava only around an IPv6 address.
+            address = HostAndPort.fromString(
+                    (slash < 0 ? rest : rest.substring(0, slash)).replaceFirst("^\\[([^:]*)]", "$1"));
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException(malformed, e);
+        }
+        if (!address.hasPort() || address.getHost().contains(" ")) {
+            throw new IllegalArgumentException(malformed);
         }
         if (slash >= 0) {
             throw new IllegalArgumentException("URL must not contain a path: " + text);
         }
-        String host = bracketed ? authority.substring(1, colon - 1) : authority.substring(0, colon);
-        return new ListenUrl(scheme, host, Integer.parseInt(port), "");
+        return new ListenUrl(scheme, address.getHost(), address.getPort(), "");
     }
 
     public ListenUrl withPort(int actualPort) {
@@ -136,7 +133,7 @@ public record ListenUrl(Scheme scheme, String host, int port, String path) {
 
     /** Whether a listener can bind to this URL without DNS: a unix socket, localhost or an IP address. */
     public boolean isBindable() {
-        return scheme.isUnix() || host.equals("localhost") || isIpLiteral(host);
+        return scheme.isUnix() || host.equals("localhost") || InetAddresses.isInetAddress(host);
     }
 
     /** Whether only this machine reaches a listener on this URL: a unix socket, or a loopback address. */
@@ -144,27 +141,8 @@ public record ListenUrl(Scheme scheme, String host, int port, String path) {
         if (scheme.isUnix() || host.equals("localhost")) {
             return true;
         }
-        try {
-            // No name server is asked for a literal.
-            return isIpLiteral(host) && InetAddress.getByName(host).isLoopbackAddress();
-        } catch (UnknownHostException e) {
-            return false;
-        }
-    }
-
-    private static boolean isIpLiteral(String host) {
-        if (IPV4.matcher(host).matches()) {
-            return Stream.of(host.split("\\.", -1)).allMatch(part -> Integer.parseInt(part) <= 255);
-        }
-        if (!host.contains(":")) {
-            return false;
-        }
-        try {
-            // getByName parses an IPv6 literal without asking a name server.
-            return InetAddress.getByName(host) != null;
-        } catch (UnknownHostException e) {
-            return false;
-        }
+        return InetAddresses.isInetAddress(host)
+                && InetAddresses.forString(host).isLoopbackAddress();
     }
 
     @Override
