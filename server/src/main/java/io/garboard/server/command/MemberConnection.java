@@ -161,9 +161,7 @@ final class MemberConnection {
         String name = settings.text("user", user);
         // With a password of its own, a colon is part of the name, as in system:admin. A flag overrides both variables.
         String own = user == null ? settings.text("password", password) : password;
-        // Earlier releases split ETCDCTL_USER regardless, so a script may give the password in both variables.
-        boolean isRepeated = password == null && name != null && name.endsWith(":" + own);
-        if (name == null || ((own == null || isRepeated) && name.contains(":"))) {
+        if (name == null || (own == null && name.contains(":"))) {
             return user(name);
         }
         password = settings.text("password", password);

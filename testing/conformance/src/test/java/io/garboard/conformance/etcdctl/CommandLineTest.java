@@ -58,8 +58,6 @@ class CommandLineTest {
             variables.putAll(Map.of("USER", "system:admin", "PASSWORD", "other"));
             etcdctl("get a");
             json("snapshot save saved.db");
-            variables.putAll(Map.of("USER", "root:" + password, "PASSWORD", password));
-            json("snapshot save saved.db");
             variables.putAll(Map.of("USER", "root", "PASSWORD", password));
             json("snapshot save saved.db");
             Value status = json("snapshot status saved.db");
