@@ -26,24 +26,14 @@ final class CertificateHosts {
                         .anyMatch(name -> Arrays.equals(address, NetUtil.createByteArrayFromIpAddressString(name)));
     }
 
-    /**
-     * Checks that the certificate is valid for the host. Unlike in Go, a DNS name may match the common name if there
-     * are no DNS SANs, because older Garboard releases accept such certificates.
-     */
+    /** Checks that the certificate is valid for the host. As in Go, its common name does not count. */
     static void checkServer(X509Certificate certificate, String host) throws CertificateException {
-        if (covers(certificate, host)) {
-            return;
+        if (!covers(certificate, host)) {
+            List<String> names = new ArrayList<>(names(certificate, DNS_NAME));
+            names.addAll(names(certificate, IP_ADDRESS));
+            throw new CertificateException("the certificate is valid for " + names + ", not " + host
+                    + (names.isEmpty() ? ": reissue it with a subject alternative name" : ""));
         }
-        List<String> names = new ArrayList<>(names(certificate, DNS_NAME));
-        String common = CommonName.of(certificate);
-        if (names.isEmpty()
-                && common != null
-                && NetUtil.createByteArrayFromIpAddressString(host) == null
-                && dnsMatches(common, host)) {
-            return;
-        }
-        names.addAll(names(certificate, IP_ADDRESS));
-        throw new CertificateException("the certificate is valid for " + names + ", not " + host);
     }
 
     private static List<String> names(X509Certificate certificate, int type) throws CertificateParsingException {
