@@ -84,10 +84,8 @@
       <artifactId>bcprov-jdk18on</artifactId>
     </dependency>
     <dependency>
-      <!-- For tests only: with this on the class path, Netty loads 500 classes of Bouncy Castle before the first handshake. -->
       <groupId>org.bouncycastle</groupId>
       <artifactId>bcpkix-jdk18on</artifactId>
-      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>software.amazon.cryptools</groupId>

@@ -14,15 +14,14 @@ import java.time.Instant;
 import java.util.Base64;
 import java.util.List;
 import org.bouncycastle.asn1.x500.X500Name;
-import org.bouncycastle.asn1.x509.AuthorityKeyIdentifier;
 import org.bouncycastle.asn1.x509.BasicConstraints;
 import org.bouncycastle.asn1.x509.Certificate;
 import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
 import org.bouncycastle.asn1.x509.Extension;
 import org.bouncycastle.asn1.x509.KeyPurposeId;
 import org.bouncycastle.asn1.x509.KeyUsage;
-import org.bouncycastle.asn1.x509.SubjectKeyIdentifier;
-import org.bouncycastle.asn1.x509.SubjectPublicKeyInfo;
+import org.bouncycastle.cert.X509v3CertificateBuilder;
+import org.bouncycastle.cert.jcajce.JcaX509ExtensionUtils;
 
 /** Issues P-256 or RSA certificates that are valid for ten years. The CA's own is valid for thirty. */
 public final class CertificateAuthority {
@@ -57,7 +56,7 @@ public final class CertificateAuthority {
 
     private static Issued selfSigned(X500Name name, KeyPair pair, Instant now)
             throws IOException, GeneralSecurityException {
-        CertificateBuilder builder = builder(name, name, pair, now, VALIDITY.multipliedBy(3))
+        X509v3CertificateBuilder builder = builder(name, name, pair, now, VALIDITY.multipliedBy(3))
                 .addExtension(Extension.basicConstraints, true, new BasicConstraints(true))
                 .addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign | KeyUsage.cRLSign));
         return sign(builder, pair.getPrivate(), pair);
@@ -106,14 +105,13 @@ public final class CertificateAuthority {
         try {
             Certificate issuer = Certificate.getInstance(der(own.certificate));
             KeyPair pair = rsa ? newRsaKeyPair() : newKeyPair();
-            CertificateBuilder builder = builder(issuer.getSubject(), new X500Name(subject), pair, now, VALIDITY)
+            X509v3CertificateBuilder builder = builder(issuer.getSubject(), new X500Name(subject), pair, now, VALIDITY)
                     .addExtension(Extension.basicConstraints, true, new BasicConstraints(false))
                     .addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.digitalSignature))
                     .addExtension(
                             Extension.authorityKeyIdentifier,
                             false,
-                            new AuthorityKeyIdentifier(
-                                    CertificateBuilder.keyIdentifier(issuer.getSubjectPublicKeyInfo())));
+                            new JcaX509ExtensionUtils().createAuthorityKeyIdentifier(issuer.getSubjectPublicKeyInfo()));
             KeyPurposeId[] purposes = {KeyPurposeId.id_kp_clientAuth};
             if (!hosts.isEmpty()) {
                 purposes = new KeyPurposeId[] {KeyPurposeId.id_kp_serverAuth, KeyPurposeId.id_kp_clientAuth};
@@ -148,18 +146,19 @@ public final class CertificateAuthority {
         return generator.generateKeyPair();
     }
 
-    private static CertificateBuilder builder(
+    private static X509v3CertificateBuilder builder(
             X500Name issuer, X500Name subject, KeyPair pair, Instant now, Duration validity)
             throws IOException, GeneralSecurityException {
-        byte[] identifier = CertificateBuilder.keyIdentifier(
-                SubjectPublicKeyInfo.getInstance(pair.getPublic().getEncoded()));
-        return new CertificateBuilder(issuer, subject, pair.getPublic(), now.minus(BACKDATED), now.plus(validity))
-                .addExtension(Extension.subjectKeyIdentifier, false, new SubjectKeyIdentifier(identifier));
+        return SelfSigned.builder(issuer, subject, pair.getPublic(), now.minus(BACKDATED), now.plus(validity))
+                .addExtension(
+                        Extension.subjectKeyIdentifier,
+                        false,
+                        new JcaX509ExtensionUtils().createSubjectKeyIdentifier(pair.getPublic()));
     }
 
-    private static Issued sign(CertificateBuilder builder, PrivateKey signer, KeyPair subject)
+    private static Issued sign(X509v3CertificateBuilder builder, PrivateKey signer, KeyPair subject)
             throws IOException, GeneralSecurityException {
-        byte[] certificate = builder.sign(signer);
+        byte[] certificate = SelfSigned.sign(builder, signer);
         return new Issued(
                 SelfSigned.pem("CERTIFICATE", certificate),
                 SelfSigned.pem("PRIVATE KEY", subject.getPrivate().getEncoded()));

@@ -6,13 +6,17 @@ import java.security.KeyFactory;
 import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.security.interfaces.RSAPrivateCrtKey;
-import java.security.spec.PKCS8EncodedKeySpec;
 import java.security.spec.RSAPublicKeySpec;
 import java.security.spec.X509EncodedKeySpec;
+import org.bouncycastle.asn1.ASN1Integer;
+import org.bouncycastle.asn1.ASN1OctetString;
+import org.bouncycastle.asn1.ASN1Sequence;
+import org.bouncycastle.asn1.DERNull;
+import org.bouncycastle.asn1.pkcs.PKCSObjectIdentifiers;
 import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
-import org.bouncycastle.asn1.pkcs.RSAPublicKey;
 import org.bouncycastle.asn1.sec.ECPrivateKey;
 import org.bouncycastle.asn1.x509.AlgorithmIdentifier;
+import org.bouncycastle.asn1.x509.SubjectPublicKeyInfo;
 import org.bouncycastle.asn1.x9.X9ObjectIdentifiers;
 import org.bouncycastle.crypto.params.AsymmetricKeyParameter;
 import org.bouncycastle.crypto.params.ECPrivateKeyParameters;
@@ -20,22 +24,38 @@ import org.bouncycastle.crypto.params.ECPublicKeyParameters;
 import org.bouncycastle.crypto.params.Ed25519PrivateKeyParameters;
 import org.bouncycastle.crypto.util.PrivateKeyFactory;
 import org.bouncycastle.crypto.util.SubjectPublicKeyInfoFactory;
+import org.bouncycastle.openssl.jcajce.JcaPEMKeyConverter;
 
-/** Key conversions that the JDK lacks. A class of its own, so that Bouncy Castle is loaded only for them. */
+/** Key conversions that the JDK lacks. As in Go, a key's structure tells its encoding, and its PEM label does not. */
 public final class KeyEncodings {
+    private static final AlgorithmIdentifier RSA =
+            new AlgorithmIdentifier(PKCSObjectIdentifiers.rsaEncryption, DERNull.INSTANCE);
+
     private KeyEncodings() {}
 
-    static PrivateKey fromSec1(byte[] encoded) throws GeneralSecurityException, IOException {
-        ECPrivateKey key = ECPrivateKey.getInstance(encoded);
-        var algorithm = new AlgorithmIdentifier(X9ObjectIdentifiers.id_ecPublicKey, key.getParametersObject());
-        return KeyFactory.getInstance("EC")
-                .generatePrivate(new PKCS8EncodedKeySpec(new PrivateKeyInfo(algorithm, key).getEncoded()));
+    /** After the version, PKCS #1 has the modulus, SEC 1 the secret, and PKCS #8 the algorithm. */
+    static PrivateKey privateKey(byte[] encoded) throws IOException {
+        ASN1Sequence key = ASN1Sequence.getInstance(encoded);
+        PrivateKeyInfo info;
+        if (key.getObjectAt(1) instanceof ASN1Integer) {
+            info = new PrivateKeyInfo(RSA, key);
+        } else if (key.getObjectAt(1) instanceof ASN1OctetString) {
+            var curve = ECPrivateKey.getInstance(key).getParametersObject();
+            info = new PrivateKeyInfo(new AlgorithmIdentifier(X9ObjectIdentifiers.id_ecPublicKey, curve), key);
+        } else {
+            info = PrivateKeyInfo.getInstance(key);
+        }
+        return new JcaPEMKeyConverter().getPrivateKey(info);
     }
 
-    static PublicKey fromPkcs1Public(byte[] encoded) throws GeneralSecurityException {
-        RSAPublicKey key = RSAPublicKey.getInstance(encoded);
-        return KeyFactory.getInstance("RSA")
-                .generatePublic(new RSAPublicKeySpec(key.getModulus(), key.getPublicExponent()));
+    /** PKCS #1 begins with the modulus, and X.509 with the algorithm. */
+    static PublicKey publicKey(byte[] encoded) throws IOException {
+        ASN1Sequence key = ASN1Sequence.getInstance(encoded);
+        return new JcaPEMKeyConverter()
+                .getPublicKey(
+                        key.getObjectAt(0) instanceof ASN1Integer
+                                ? new SubjectPublicKeyInfo(RSA, key)
+                                : SubjectPublicKeyInfo.getInstance(key));
     }
 
     public static PublicKey publicKeyOf(PrivateKey key) throws GeneralSecurityException, IOException {

@@ -1,17 +1,15 @@
 package io.garboard.proxy.tls;
 
+import io.garboard.config.ErrorText;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.StringReader;
 import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.AccessDeniedException;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.security.GeneralSecurityException;
-import java.security.InvalidKeyException;
-import java.security.KeyFactory;
 import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.security.cert.CRLException;
@@ -19,18 +17,15 @@ import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509CRL;
 import java.security.cert.X509Certificate;
-import java.security.spec.InvalidKeySpecException;
-import java.security.spec.PKCS8EncodedKeySpec;
-import java.security.spec.X509EncodedKeySpec;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Base64;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-import java.util.stream.Collectors;
+import org.bouncycastle.util.io.pem.PemHeader;
+import org.bouncycastle.util.io.pem.PemObject;
+import org.bouncycastle.util.io.pem.PemReader;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,8 +34,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PemFile {
     private static final int MAX_BYTES = 32 << 20;
-    private static final Pattern MARKER = Pattern.compile("-(BEGIN|END) ([A-Z0-9 ]{1,40})-");
-    private static final List<String> ALGORITHMS = List.of("RSA", "EC", "EdDSA");
 
     private final Path path;
     private final byte[] content;
@@ -54,10 +47,8 @@ public final class PemFile {
         byte[] content;
         try (InputStream in = Files.newInputStream(path)) {
             content = in.readNBytes(MAX_BYTES + 1);
-        } catch (NoSuchFileException e) {
-            throw new IOException("cannot read " + path + ": no such file or directory", e);
-        } catch (AccessDeniedException e) {
-            throw new IOException("cannot read " + path + ": permission denied", e);
+        } catch (FileSystemException e) {
+            throw new IOException("cannot read " + path + ": " + ErrorText.reason(e), e);
         } catch (IOException e) {
             throw new IOException("cannot read " + path + ": " + e.getMessage(), e);
         }
@@ -149,21 +140,9 @@ public final class PemFile {
             throw new IOException(
                     "no private key in " + path + " (expected: a PEM block; are certificate and key swapped?)");
         }
-        byte[] key = blocks.get(0);
         try {
-            for (String algorithm : ALGORITHMS) {
-                try {
-                    return KeyFactory.getInstance(algorithm).generatePrivate(new PKCS8EncodedKeySpec(key));
-                } catch (InvalidKeySpecException e) {
-                    // Try the next algorithm, and then the other encodings.
-                }
-            }
-            try {
-                return (PrivateKey) KeyFactory.getInstance("RSA").translateKey(new Pkcs1Key(key));
-            } catch (InvalidKeyException e) {
-                return KeyEncodings.fromSec1(key);
-            }
-        } catch (GeneralSecurityException | IOException | RuntimeException e) {
+            return KeyEncodings.privateKey(blocks.get(0));
+        } catch (IOException | RuntimeException e) {
             throw new IOException(
                     "cannot parse the private key in " + path
                             + " (expected: RSA, ECDSA on a named curve or Ed25519, as PKCS #8, PKCS #1 or SEC 1)",
@@ -181,15 +160,8 @@ public final class PemFile {
             return certificates().get(0).getPublicKey();
         }
         try {
-            for (String algorithm : ALGORITHMS) {
-                try {
-                    return KeyFactory.getInstance(algorithm).generatePublic(new X509EncodedKeySpec(blocks.get(0)));
-                } catch (InvalidKeySpecException e) {
-                    // Try the next algorithm, and then PKCS #1.
-                }
-            }
-            return KeyEncodings.fromPkcs1Public(blocks.get(0));
-        } catch (GeneralSecurityException | RuntimeException e) {
+            return KeyEncodings.publicKey(blocks.get(0));
+        } catch (IOException | RuntimeException e) {
             throw new IOException("cannot parse the public key in " + path + " (expected: RSA, ECDSA or Ed25519)", e);
         }
     }
@@ -199,75 +171,48 @@ public final class PemFile {
     }
 
     /**
-     * Decodes the PEM blocks whose type has the suffix. Fails if one has no END line, because a half-written chain or
-     * CRL must not replace a complete one.
+     * Decodes the PEM blocks whose type has the suffix. Fails if any block is incomplete, because a half-written chain
+     * or CRL must not replace a complete one.
+     *
+     * @param strict whether to skip indented and TRUSTED blocks
      */
     private List<byte[]> blocks(String typeSuffix, boolean strict) throws IOException {
-        // Remove NUL bytes, so that the UTF-16 files that PowerShell writes can be read.
-        String text = new String(content, StandardCharsets.ISO_8859_1).replace("\0", "");
+        // PEM is ASCII, and the reader would silently skip a marker that does not start its line.
+        List<String> lines = new String(content, StandardCharsets.ISO_8859_1)
+                .replaceAll("[^\\t-~]", "")
+                .replace("----------", "-----\n-----")
+                .lines()
+                .map(line -> strict && line.contains("-BEGIN ") ? line : line.strip())
+                .toList();
+        PemReader reader = new PemReader(new StringReader(String.join("\n", lines)));
         List<byte[]> blocks = new ArrayList<>();
-        // Split END and BEGIN markers that share a line, as after concatenating files without a final newline.
-        text = text.replace("----------", "-----\n-----");
-        Matcher marker = MARKER.matcher(text);
-        while (marker.find()) {
-            String type = marker.group(2);
-            if (!marker.group(1).equals("BEGIN")
-                    || !type.endsWith(typeSuffix)
-                    || (strict && type.startsWith("TRUSTED"))
-                    || isComment(text, marker.start(), strict)) {
-                continue;
-            }
-            int start = marker.end();
-            if (!marker.find() || !marker.group(1).equals("END")) {
-                throw new IOException(path + " is truncated: a block has no END " + type);
-            }
-            String body = text.substring(start, marker.start()).replace("-", "");
-            if (type.startsWith("ENCRYPTED") || body.contains(",ENCRYPTED")) {
-                throw new IOException("the key in " + path + " has a passphrase: remove it with openssl pkey");
-            }
-            try {
-                blocks.add(Base64.getMimeDecoder()
-                        .decode(body.lines().filter(line -> !line.contains(":")).collect(Collectors.joining())));
-            } catch (IllegalArgumentException e) {
-                throw new IOException("a " + type + " block in " + path + " is not valid base64", e);
+        for (long left = lines.stream()
+                        .filter(line -> line.startsWith("-----BEGIN "))
+                        .count();
+                left > 0;
+                left--) {
+            PemObject block = next(reader);
+            String type = block.getType();
+            if (type.endsWith(typeSuffix) && !(strict && type.startsWith("TRUSTED"))) {
+                List<?> headers = block.getHeaders();
+                if (type.startsWith("ENCRYPTED")
+                        || headers.stream()
+                                .anyMatch(each -> ((PemHeader) each).getValue().endsWith(",ENCRYPTED"))) {
+                    throw new IOException("the key in " + path + " has a passphrase: remove it with openssl pkey");
+                }
+                blocks.add(block.getContent());
             }
         }
         return blocks;
     }
 
-    /** Whether the marker is commented out, or indented if {@code orIndented}. Such a CA must not be trusted. */
-    private static boolean isComment(String text, int marker, boolean orIndented) {
-        for (int i = marker - 1; i >= 0 && text.charAt(i) != '\n' && text.charAt(i) != '\r'; i--) {
-            char c = text.charAt(i);
-            // Ignore non-ASCII bytes, which are assumed to be a byte order mark.
-            if ((orIndented || c > ' ') && c < 0x80 && c != '-') {
-                return true;
-            }
-        }
-        return false;
-    }
-
-    /** Wraps a PKCS #1 key, kubeadm's default. The JDK parses PKCS #1 only from a key that reports this format. */
-    private static final class Pkcs1Key implements PrivateKey {
-        private final byte[] encoded;
-
-        Pkcs1Key(byte[] encoded) {
-            this.encoded = encoded;
-        }
-
-        @Override
-        public String getAlgorithm() {
-            return "RSA";
-        }
-
-        @Override
-        public String getFormat() {
-            return "PKCS#1";
-        }
-
-        @Override
-        public byte[] getEncoded() {
-            return encoded.clone();
+    private PemObject next(PemReader reader) throws IOException {
+        try {
+            return Objects.requireNonNull(reader.readPemObject());
+        } catch (IOException | RuntimeException e) {
+            // Without the cause, which may quote the file.
+            throw new IOException(
+                    path + " is truncated or malformed: a block lacks its BEGIN or END line, or is not base64");
         }
     }
 }

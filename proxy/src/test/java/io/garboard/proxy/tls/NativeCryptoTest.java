@@ -184,9 +184,10 @@ class NativeCryptoTest {
     @MethodSource("signers")
     void everyKeyCompletesAHandshake(String name, KeyPair pair) throws Exception {
         X500Name subject = new X500Name("CN=test");
-        byte[] der = new CertificateBuilder(subject, subject, pair.getPublic(), Instant.EPOCH, Instant.EPOCH)
-                .addExtension(Extension.basicConstraints, true, new BasicConstraints(false))
-                .sign(keys("EC", new ECGenParameterSpec("secp256r1")).getPrivate());
+        byte[] der = SelfSigned.sign(
+                SelfSigned.builder(subject, subject, pair.getPublic(), Instant.EPOCH, Instant.EPOCH)
+                        .addExtension(Extension.basicConstraints, true, new BasicConstraints(false)),
+                keys("EC", new ECGenParameterSpec("secp256r1")).getPrivate());
         TlsConfig config = TlsConfig.of(Path.of("cert"), Path.of("key"));
         assertThatCode(() -> TlsEngine.verifyKeyPair(TlsKeyPair.of(pair.getPrivate(), parse(der)), config, true))
                 .doesNotThrowAnyException();

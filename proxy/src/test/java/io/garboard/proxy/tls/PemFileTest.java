@@ -61,7 +61,13 @@ class PemFileTest {
     void errorsNameTheFileAndTheCause() throws Exception {
         PemFile cut = file(certificate() + certificate().substring(0, 100), UTF_8);
         assertThatThrownBy(cut::certificates).hasMessageContaining("file.pem is truncated");
-        assertThatThrownBy(cut::privateKey).hasMessageContaining("no private key in");
+        for (String text :
+                List.of("-----BEGIN CERT\n" + certificate(), certificate().substring(0, 100) + "\n" + certificate())) {
+            assertThatThrownBy(file(certificate() + text, UTF_8)::certificates).hasMessageContaining("is truncated");
+        }
+        assertThatThrownBy(file(key.replaceFirst("\n", "\nProc-Type: 4,ENCRYPTED\n"), UTF_8)::privateKey)
+                .hasMessageContaining("passphrase");
+        assertThatThrownBy(file(certificate(), UTF_8)::privateKey).hasMessageContaining("no private key in");
         assertThatThrownBy(file(key, UTF_8)::certificates).hasMessageContaining("no certificate in");
         assertThatThrownBy(file("", UTF_8)::revokedSerials).hasMessageContaining("no valid CRL in");
         assertThatThrownBy(file(key.replace("PRIVATE", "ENCRYPTED PRIVATE"), UTF_8)::privateKey)
@@ -69,6 +75,6 @@ class PemFileTest {
         assertThatThrownBy(file(SelfSigned.pem("EC PRIVATE KEY", new byte[40]), UTF_8)::privateKey)
                 .hasMessageContaining("cannot parse the private key");
         assertThatThrownBy(() -> PemFile.read(dir.resolve("none")))
-                .hasMessageEndingWith("none: no such file or directory");
+                .hasMessageContaining("none: no such file or directory");
     }
 }
