@@ -18,6 +18,10 @@
       <groupId>io.garboard</groupId>
       <artifactId>api-spi</artifactId>
     </dependency>
+    <dependency>
+      <groupId>io.garboard</groupId>
+      <artifactId>config-syntax</artifactId>
+    </dependency>
     <!-- One HTTP client only: Apache's, which can abort a blocked write. -->
     <dependency>
       <groupId>software.amazon.awssdk</groupId>
@@ -52,6 +56,10 @@
           <artifactId>apache-client</artifactId>
         </exclusion>
       </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>io.netty</groupId>
+      <artifactId>netty-handler</artifactId>
     </dependency>
     <dependency>
       <groupId>org.jspecify</groupId>

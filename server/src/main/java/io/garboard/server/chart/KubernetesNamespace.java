@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.garboard.proxy.tls.PemFile;
+import io.garboard.config.CaFile;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.URI;
@@ -16,14 +16,10 @@ import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
-import java.security.KeyStore;
-import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.Base64;
 import java.util.Map;
 import java.util.TreeMap;
-import javax.net.ssl.SSLContext;
-import javax.net.ssl.TrustManagerFactory;
 import org.jspecify.annotations.Nullable;
 
 /** A minimal Kubernetes API client for this Pod's namespace. A few calls do not warrant a client library. */
@@ -50,25 +46,12 @@ public final class KubernetesNamespace implements SecretStore {
             int port = Integer.parseInt(environment.getOrDefault("KUBERNETES_SERVICE_PORT", "443"));
             server = new URI("https", null, host, port, "/", null, null);
             client = HttpClient.newBuilder()
-                    .sslContext(trusting(ACCOUNT.resolve("ca.crt")))
+                    .sslContext(CaFile.context(ACCOUNT.resolve("ca.crt")))
                     .connectTimeout(TIMEOUT)
                     .build();
         } catch (GeneralSecurityException | URISyntaxException | NumberFormatException e) {
             throw new IOException("cannot use the Pod's service account: " + e.getMessage(), e);
         }
-    }
-
-    private static SSLContext trusting(Path authorities) throws IOException, GeneralSecurityException {
-        KeyStore store = KeyStore.getInstance("PKCS12");
-        store.load(null, null);
-        for (X509Certificate certificate : PemFile.read(authorities).certificates()) {
-            store.setCertificateEntry("ca" + store.size(), certificate);
-        }
-        TrustManagerFactory trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-        trust.init(store);
-        SSLContext context = SSLContext.getInstance("TLS");
-        context.init(null, trust.getTrustManagers(), null);
-        return context;
     }
 
     @Override

@@ -111,13 +111,21 @@ class ModuleArrowRules {
                                     .and(not(belongToAnyOf(RestoredEncryption.class)))));
 
     @ArchTest
-    static final ArchRule aStoreOfBackupsKnowsTheSpiAndNothingElseOfGarboard = classes()
+    static final ArchRule aStoreOfBackupsKnowsOnlyTheSpiAndTheFileReaders = classes()
             .that()
             .resideInAPackage(S3)
             .should()
             .onlyDependOnClassesThat()
             .resideInAnyPackage(
-                    S3, "io.garboard.spi.backup..", "java..", "javax..", "org.jspecify..", "software.amazon..");
+                    S3,
+                    "io.garboard.spi.backup..",
+                    "io.garboard.config..",
+                    "io.netty.handler.ipfilter..",
+                    "io.netty.util..",
+                    "java..",
+                    "javax..",
+                    "org.jspecify..",
+                    "software.amazon..");
 
     @ArchTest
     static final ArchRule aBackendKnowsTheSpiAndNothingElseOfGarboard = noClasses()

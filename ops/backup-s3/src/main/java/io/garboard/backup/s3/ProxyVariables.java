@@ -1,15 +1,16 @@
 package io.garboard.backup.s3;
 
-import java.math.BigInteger;
+import io.netty.handler.ipfilter.IpFilterRuleType;
+import io.netty.handler.ipfilter.IpSubnetFilterRule;
+import io.netty.util.NetUtil;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.URISyntaxException;
-import java.net.UnknownHostException;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,13 +23,9 @@ import org.jspecify.annotations.Nullable;
  */
 record ProxyVariables(String name, @Nullable URI proxy, List<String> exceptions) {
 
-    /** Matches the IP literals that {@link InetAddress#getByName} parses without a DNS lookup. */
-    private static final Pattern IP_ADDRESS =
-            Pattern.compile("((25[0-5]|2[0-4]\\d|1?\\d?\\d)(\\.(?!$)|$)){4}|\\[[0-9a-f.]*:[0-9a-f:.]*]");
-
     /** Reads the proxy variables. Returns empty if no proxy is set for endpoints of this scheme. */
     static Optional<ProxyVariables> read(Map<String, String> environment, String scheme) {
-        // For compatibility with earlier releases, https endpoints fall back to HTTP_PROXY.
+        // The manual allows either variable for an https endpoint.
         String name =
                 scheme.equals("https") && !variable(environment, "HTTPS_PROXY").isEmpty()
                         ? "HTTPS_PROXY"
@@ -102,10 +99,10 @@ record ProxyVariables(String name, @Nullable URI proxy, List<String> exceptions)
     }
 
     private static boolean isIn(InetAddress address, InetAddress network, int prefixBits) {
-        byte[] bytes = address.getAddress();
-        BigInteger difference = new BigInteger(1, bytes).xor(new BigInteger(1, network.getAddress()));
-        return bytes.length == network.getAddress().length
-                && difference.bitLength() <= Math.max(0, Byte.SIZE * bytes.length - prefixBits);
+        int bits = Math.min(prefixBits, Byte.SIZE * network.getAddress().length);
+        return address.getClass() == network.getClass()
+                && new IpSubnetFilterRule(network, bits, IpFilterRuleType.ACCEPT)
+                        .matches(new InetSocketAddress(address, 0));
     }
 
     private static String bracketed(String host) {
@@ -113,11 +110,7 @@ record ProxyVariables(String name, @Nullable URI proxy, List<String> exceptions)
     }
 
     private static Optional<InetAddress> address(String text) {
-        try {
-            return IP_ADDRESS.matcher(text).matches() ? Optional.of(InetAddress.getByName(text)) : Optional.empty();
-        } catch (UnknownHostException e) {
-            return Optional.empty();
-        }
+        return Optional.ofNullable(NetUtil.createInetAddressFromIpAddressString(text));
     }
 
     @Override

@@ -1,35 +1,26 @@
 package io.garboard.backup.s3;
 
+import io.garboard.config.CaFile;
 import io.garboard.spi.backup.BackupStore;
 import io.garboard.spi.backup.BackupStoreProvider;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.URI;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
-import java.security.KeyStore;
-import java.security.cert.Certificate;
-import java.security.cert.CertificateFactory;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.Supplier;
-import javax.net.ssl.TrustManagerFactory;
+import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
 import software.amazon.awssdk.auth.credentials.DefaultCredentialsProvider;
-import software.amazon.awssdk.auth.credentials.ProfileCredentialsProvider;
 import software.amazon.awssdk.awscore.retry.AwsRetryStrategy;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.http.SdkHttpClient;
 import software.amazon.awssdk.http.apache5.Apache5HttpClient;
-import software.amazon.awssdk.profiles.ProfileFile;
 import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.S3ClientBuilder;
@@ -177,48 +168,7 @@ public final class S3StoreProvider implements BackupStoreProvider {
                     ? builder.build()
                     : builder.profileName(profile).build();
         }
-        return ProfileCredentialsProvider.builder()
-                .profileFile(new CredentialsFile(Path.of(file)))
-                .profileName(profile.isEmpty() ? "default" : profile)
-                .build();
-    }
-
-    /**
-     * Rereads the credentials file for each request, because a check of its modification time can miss a change just
-     * after a read. While the file is missing or malformed, its previous content is used. Thread-safe.
-     */
-    private static final class CredentialsFile implements Supplier<ProfileFile> {
-        private final Path path;
-        private volatile ProfileFile last;
-
-        CredentialsFile(Path path) throws IOException {
-            this.path = path;
-            try {
-                this.last = read();
-            } catch (IOException | RuntimeException e) {
-                throw new IOException(
-                        CREDENTIALS_FILE + ": " + path + " cannot be read as a credentials file: " + e.getMessage(), e);
-            }
-        }
-
-        private ProfileFile read() throws IOException {
-            // Strip a byte order mark, which the SDK would treat as part of the first line.
-            String text = new String(Files.readAllBytes(path), StandardCharsets.UTF_8).replaceFirst("^\uFEFF", "");
-            return ProfileFile.builder()
-                    .content(new ByteArrayInputStream(text.getBytes(StandardCharsets.UTF_8)))
-                    .type(ProfileFile.Type.CREDENTIALS)
-                    .build();
-        }
-
-        @Override
-        public ProfileFile get() {
-            try {
-                last = read();
-            } catch (IOException | RuntimeException e) {
-                // The file may be half written. Keep the old credentials; if they are stale, S3 reports that.
-            }
-            return last;
-        }
+        return new CredentialsFile(Path.of(file), profile.isEmpty() ? "default" : profile);
     }
 
     private SdkHttpClient.Builder<?> http(String caFile, URI endpoint, Duration socketTimeout) throws IOException {
@@ -227,8 +177,8 @@ public final class S3StoreProvider implements BackupStoreProvider {
                 .socketTimeout(socketTimeout)
                 .expectContinueEnabled(false);
         if (!caFile.isEmpty()) {
-            TrustManagerFactory trust = trust(Path.of(caFile));
-            builder.tlsTrustManagersProvider(trust::getTrustManagers);
+            TrustManager[] trust = trust(Path.of(caFile));
+            builder.tlsTrustManagersProvider(() -> trust);
         }
         return HttpProxy.configure(builder, endpoint, environment);
     }
@@ -241,21 +191,9 @@ public final class S3StoreProvider implements BackupStoreProvider {
         return Duration.ofSeconds(Long.parseLong(seconds));
     }
 
-    private static TrustManagerFactory trust(Path caFile) throws IOException {
-        try (InputStream in = Files.newInputStream(caFile)) {
-            KeyStore trusted = KeyStore.getInstance(KeyStore.getDefaultType());
-            trusted.load(null, null);
-            int count = 0;
-            for (Certificate certificate :
-                    CertificateFactory.getInstance("X.509").generateCertificates(in)) {
-                trusted.setCertificateEntry("ca-" + count++, certificate);
-            }
-            if (count == 0) {
-                throw new IOException(CA_FILE + ": " + caFile + " has no certificates in PEM");
-            }
-            TrustManagerFactory factory = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-            factory.init(trusted);
-            return factory;
+    private static TrustManager[] trust(Path caFile) throws IOException {
+        try {
+            return CaFile.trustManagers(caFile);
         } catch (GeneralSecurityException e) {
             throw new IOException(CA_FILE + ": " + caFile + " has no certificates in PEM: " + e.getMessage(), e);
         }

@@ -9,6 +9,8 @@ import io.garboard.spi.backup.BackupStore.NewFile;
 import io.garboard.tck.backup.BackupStoreTck;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -102,6 +104,30 @@ class S3StoreTest extends BackupStoreTck {
             assertThat(store.list()).isEmpty();
             Files.delete(file);
             assertThat(store.list()).isEmpty();
+        }
+    }
+
+    @Test
+    void credentialsMayBeQuotedAndSavedOnWindows() throws IOException {
+        String text = "\uFEFF[default]\r\naws_access_key_id =\u00a0'" + S3TestServer.ACCESS_KEY
+                + "'\r\naws_secret_access_key = \"" + S3TestServer.SECRET_KEY + "\"\r\naws_session_token = \"\"\r\n";
+        for (Charset charset : List.of(StandardCharsets.UTF_8, StandardCharsets.UTF_16LE)) {
+            Files.writeString(directory.resolve("credentials"), text, charset);
+            try (BackupStore store = open()) {
+                assertThat(store.list()).isEmpty();
+            }
+        }
+    }
+
+    @Test
+    void anEmptyCredentialIsNamed() throws IOException {
+        for (String secret : List.of("", "''")) {
+            credentials(secret);
+            try (BackupStore store = open()) {
+                assertThatThrownBy(store::list)
+                        .isInstanceOf(IOException.class)
+                        .hasMessageContainingAll("credentialsFile", "aws_secret_access_key");
+            }
         }
     }
 
