@@ -5,19 +5,26 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.IThrowableProxy;
 import ch.qos.logback.classic.spi.ThrowableProxyUtil;
 import ch.qos.logback.core.encoder.EncoderBase;
-import com.fasterxml.jackson.core.io.JsonStringEncoder;
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonGenerator;
 import io.garboard.config.Printable;
+import java.io.IOException;
+import java.io.StringWriter;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import org.slf4j.event.KeyValuePair;
 
 /** Encodes a log event with etcd's level names and time format. Subclasses define the layout of the line. */
 abstract class LineEncoder extends EncoderBase<ILoggingEvent> {
 
     private static final int INITIAL_LINE_LENGTH = 256;
+    private static final JsonFactory JSON = new JsonFactory();
     private static final byte[] NOTHING = {};
     private static final DateTimeFormatter TIMESTAMP =
             DateTimeFormatter.ofPattern("yyyy-MM-dd'T'HH:mm:ss.SSSSSSXX").withZone(ZoneOffset.UTC);
@@ -86,23 +93,19 @@ abstract class LineEncoder extends EncoderBase<ILoggingEvent> {
 
         @Override
         void line(StringBuilder out, ILoggingEvent event) {
-            out.append('{');
-            JsonText.field(out, "level", level(event));
-            JsonText.field(out, "ts", timestamp(event));
-            JsonText.field(out, "caller", caller(event));
-            JsonText.field(out, "msg", event.getFormattedMessage());
-            List<KeyValuePair> pairs = event.getKeyValuePairs();
-            if (pairs != null) {
-                pairs.forEach(pair -> JsonText.field(out, pair.key, pair.value));
-            }
-            event.getMDCPropertyMap().forEach((key, value) -> JsonText.field(out, key, value));
+            Map<String, Object> fields = new LinkedHashMap<>();
+            fields.put("level", level(event));
+            fields.put("ts", timestamp(event));
+            fields.put("caller", caller(event));
+            fields.put("msg", event.getFormattedMessage());
+            pairs(event).forEach(fields::putIfAbsent);
             IThrowableProxy thrown = event.getThrowableProxy();
             if (thrown != null) {
                 String message = thrown.getMessage();
-                JsonText.field(out, "error", message != null ? message : thrown.getClassName());
-                JsonText.field(out, "stacktrace", stackTrace(event));
+                fields.put("error", message != null ? message : thrown.getClassName());
+                fields.put("stacktrace", stackTrace(event));
             }
-            out.append('}');
+            out.append(json(fields));
         }
     }
 
@@ -118,59 +121,41 @@ abstract class LineEncoder extends EncoderBase<ILoggingEvent> {
                     .append(caller(event))
                     .append('\t')
                     .append(Printable.escape(String.valueOf(event.getFormattedMessage())));
-            appendPairs(out, event);
+            Map<String, Object> pairs = pairs(event);
+            if (!pairs.isEmpty()) {
+                out.append('\t').append(json(pairs));
+            }
             // Indent the stack trace, so that a newline in an exception's message cannot forge a log entry.
             stackTrace(event).lines().forEach(line -> out.append("\n\t")
                     .append(Printable.escape(line.replace("\t", "    "))));
         }
-
-        private static void appendPairs(StringBuilder out, ILoggingEvent event) {
-            StringBuilder object = new StringBuilder("{");
-            List<KeyValuePair> pairs = event.getKeyValuePairs();
-            if (pairs != null) {
-                pairs.forEach(pair -> JsonText.field(object, pair.key, pair.value));
-            }
-            event.getMDCPropertyMap().forEach((key, value) -> JsonText.field(object, key, value));
-            if (object.length() > 1) {
-                out.append('\t').append(object).append('}');
-            }
-        }
     }
 
-    /** A minimal JSON writer, sufficient for the small, flat objects in log lines. */
-    private static final class JsonText {
-
-        private JsonText() {}
-
-        /** Appends {@code ,"key":"value"}, without the comma after an opening brace. */
-        static void field(StringBuilder out, String key, String value) {
-            name(out, key);
-            string(out, value);
+    /** Returns the event's key-value pairs, and then its MDC. */
+    static Map<String, Object> pairs(ILoggingEvent event) {
+        Map<String, Object> fields = new LinkedHashMap<>();
+        List<KeyValuePair> pairs = event.getKeyValuePairs();
+        if (pairs != null) {
+            pairs.forEach(pair -> fields.put(pair.key, pair.value));
         }
+        fields.putAll(event.getMDCPropertyMap());
+        return fields;
+    }
 
-        /** Appends a JSON field. Integers and booleans are unquoted, and any other value becomes a string. */
-        static void field(StringBuilder out, String key, Object value) {
-            name(out, key);
-            if (value instanceof Boolean || value instanceof Integer || value instanceof Long) {
-                out.append(value);
-            } else {
-                string(out, String.valueOf(value));
+    /** Returns a JSON object that is safe on a terminal. Any value but an integer or a boolean becomes a string. */
+    static String json(Map<String, Object> fields) {
+        StringWriter text = new StringWriter();
+        try (JsonGenerator json = JSON.createGenerator(text)) {
+            json.writeStartObject();
+            for (Map.Entry<String, Object> field : fields.entrySet()) {
+                Object value = field.getValue();
+                boolean isBare = value instanceof Boolean || value instanceof Integer || value instanceof Long;
+                json.writeObjectField(field.getKey(), isBare ? value : String.valueOf(value));
             }
+            json.writeEndObject();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
-
-        private static void name(StringBuilder out, String key) {
-            if (out.charAt(out.length() - 1) != '{') {
-                out.append(',');
-            }
-            string(out, key);
-            out.append(':');
-        }
-
-        private static void string(StringBuilder out, String text) {
-            out.append('"');
-            out.append(
-                    Printable.escape(new String(JsonStringEncoder.getInstance().quoteAsString(text))));
-            out.append('"');
-        }
+        return Printable.escape(text.toString());
     }
 }
