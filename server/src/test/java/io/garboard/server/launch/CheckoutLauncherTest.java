@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -21,9 +22,8 @@ class CheckoutLauncherTest {
             home=${0%/bin/java}
             case $* in
               *-XshowSettings*) echo "    java.home = $home" >&2; exit ;;
-              *+IgnoreUnrecognizedVMOptions*) ;;
-              *TrimNativeHeapInterval*) [ ! -e "$home/early" ] || { echo "Unrecognized VM option"; exit 1; } ;;
             esac
+            echo >>"$home/starts"
             for option; do
               case $option in -XX:ArchiveClassesAtExit=*) sleep 1; echo >>"$home/rehearsals"; : >"${option#*=}" ;; esac
             done
@@ -44,10 +44,18 @@ class CheckoutLauncherTest {
     }
 
     @Test
-    void unknownFlagsAreIgnoredOnlyIfTheJvmLacksOneOfOurs() throws IOException {
-        assertThat(output(launch("version"))).startsWith("started").doesNotContain("IgnoreUnrecognized");
-        write("jdk/early", "");
-        assertThat(output(launch("version"))).startsWith("started");
+    void theOptionsFollowJavasUpdate() throws IOException {
+        assertThat(output(launch("version"))).startsWith("started").doesNotContain("TrimNativeHeapInterval");
+        write("jdk/release", "JAVA_VERSION=\"21.0.10\"\n");
+        assertThat(output(launch("version"))).contains("TrimNativeHeapInterval");
+    }
+
+    @Test
+    void anInheritedCollectorIsFollowedWithoutATrial() throws IOException {
+        assertThat(output(launch("version", Map.of("JAVA_TOOL_OPTIONS", "-XX:+UseParallelGC"))))
+                .startsWith("started")
+                .doesNotContain("UseSerialGC");
+        assertThat(Files.readAllLines(root.resolve("jdk/starts"))).hasSize(1);
     }
 
     @Test
@@ -66,8 +74,13 @@ class CheckoutLauncherTest {
     }
 
     private Process launch(String command) throws IOException {
+        return launch(command, Map.of());
+    }
+
+    private Process launch(String command, Map<String, String> variables) throws IOException {
         ProcessBuilder launcher = new ProcessBuilder("sh", root + "/bin/garboard", command);
         launcher.environment().clear();
+        launcher.environment().putAll(variables);
         launcher.environment().put("PATH", root + "/manager/shims:" + System.getenv("PATH"));
         return launcher.redirectErrorStream(true).start();
     }
