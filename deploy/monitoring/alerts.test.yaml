@@ -5,7 +5,7 @@ tests:
   - name: GarboardNothingApplied
     interval: 1m
     input_series:
-      - {series: 'garboard_apply_stalled{instance="m1"}', values: '0x2 1x10'}
+      - {series: 'garboard_problem{instance="m1", code="apply_stalled"}', values: '0x2 1x60'}
     alert_rule_test:
       - {alertname: GarboardNothingApplied, eval_time: 0m, exp_alerts: []}
       - alertname: GarboardNothingApplied
@@ -18,7 +18,7 @@ tests:
   - name: GarboardLogDamaged
     interval: 1m
     input_series:
-      - {series: 'garboard_log_repaired{instance="m1"}', values: '0x2 1x10'}
+      - {series: 'garboard_problem{instance="m1", code="wal_damaged"}', values: '0x2 1x60'}
     alert_rule_test:
       - {alertname: GarboardLogDamaged, eval_time: 0m, exp_alerts: []}
       - alertname: GarboardLogDamaged
@@ -31,8 +31,7 @@ tests:
   - name: GarboardEngineDamaged
     interval: 1m
     input_series:
-      - {series: 'garboard_engine_damaged_rows{instance="m1"}', values: '0x20'}
-      - {series: 'garboard_engine_replaced{instance="m1"}', values: '0x2 1x10'}
+      - {series: 'garboard_problem{instance="m1", code="backend_damaged"}', values: '0x2 1x60'}
     alert_rule_test:
       - {alertname: GarboardEngineDamaged, eval_time: 0m, exp_alerts: []}
       - alertname: GarboardEngineDamaged
@@ -45,13 +44,9 @@ tests:
   - name: GarboardSlowDisk
     interval: 1m
     input_series:
-      - {series: 'garboard_certificate_expiry_timestamp_seconds{instance="m1"}', values: '0x40'}
-      - {series: 'garboard_certificate_expiry_timestamp_seconds{instance="m3"}', values: '0x40'}
-      - {series: 'etcd_disk_wal_fsync_duration_seconds_sum{instance="m1"}', values: '0+30x20'}
-      - {series: 'etcd_disk_wal_fsync_duration_seconds_count{instance="m1"}', values: '0+100x20'}
-      - {series: 'etcd_disk_wal_fsync_duration_seconds_sum{instance="m2"}', values: '0+1x20'}
-      - {series: 'etcd_disk_wal_fsync_duration_seconds_count{instance="m2"}', values: '0+100x20'}
-      - {series: 'garboard_wal_stalled{instance="m3"}', values: '0x2 1x10'}
+      - {series: 'garboard_problem{instance="m1", code="disk_slow"}', values: '0x2 1x60'}
+      - {series: 'garboard_problem{instance="m2", code="disk_slow"}', values: '0x60'}
+      - {series: 'garboard_problem{instance="m3", code="disk_hung"}', values: '0x2 1x60'}
     alert_rule_test:
       - {alertname: GarboardSlowDisk, eval_time: 0m, exp_alerts: []}
       - alertname: GarboardSlowDisk
@@ -68,9 +63,9 @@ tests:
   - name: GarboardBrokenLink
     interval: 1m
     input_series:
-      - {series: 'garboard_certificate_expiry_timestamp_seconds{instance="m1"}', values: '0x40'}
       - {series: 'etcd_network_active_peers{instance="m1", Remote="b"}', values: '0x20'}
       - {series: 'etcd_network_active_peers{instance="m3", Remote="b"}', values: '0x9 1x10'}
+      - {series: 'garboard_problem{instance="m1", code="broken_link"}', values: '0x9 1x10'}
     alert_rule_test:
       - {alertname: GarboardBrokenLink, eval_time: 9m, exp_alerts: []}
       - alertname: GarboardBrokenLink
@@ -85,6 +80,7 @@ tests:
     input_series:
       - {series: 'garboard_quota_used_bytes{instance="m1"}', values: '900x20'}
       - {series: 'etcd_server_quota_backend_bytes{instance="m1"}', values: '1000x20'}
+      - {series: 'garboard_problem{instance="m1", code="quota_nearly_full"}', values: '1x20'}
     alert_rule_test:
       - {alertname: GarboardSpaceRunsOut, eval_time: 0m, exp_alerts: []}
       - alertname: GarboardSpaceRunsOut
@@ -115,9 +111,8 @@ tests:
   - name: GarboardMemoryRunsOut
     interval: 1m
     input_series:
-      - {series: 'garboard_index_heap_bytes{instance="m1"}', values: '900x20'}
-      - {series: 'garboard_index_heap_limit_bytes{instance="m1"}', values: '1000x20'}
       - {series: 'garboard_suggested_memory_limit_bytes{instance="m1"}', values: '536870912x20'}
+      - {series: 'garboard_problem{instance="m1", code="memory_nearly_full"}', values: '1x20'}
     alert_rule_test:
       - {alertname: GarboardMemoryRunsOut, eval_time: 0m, exp_alerts: []}
       - alertname: GarboardMemoryRunsOut
@@ -130,8 +125,7 @@ tests:
   - name: GarboardReadsWait
     interval: 1m
     input_series:
-      - {series: 'garboard_certificate_expiry_timestamp_seconds{instance="m1"}', values: '0x40'}
-      - {series: 'etcd_server_slow_read_indexes_total{instance="m1"}', values: '0+10x20'}
+      - {series: 'garboard_problem{instance="m1", code="reads_slow"}', values: '0x2 1x60'}
     alert_rule_test:
       - {alertname: GarboardReadsWait, eval_time: 0m, exp_alerts: []}
       - alertname: GarboardReadsWait
@@ -144,8 +138,7 @@ tests:
   - name: GarboardAppliesSlowly
     interval: 1m
     input_series:
-      - {series: 'garboard_certificate_expiry_timestamp_seconds{instance="m1"}', values: '0x40'}
-      - {series: 'etcd_server_slow_apply_total{instance="m1"}', values: '0+10x20'}
+      - {series: 'garboard_problem{instance="m1", code="applies_slow"}', values: '0x2 1x60'}
     alert_rule_test:
       - {alertname: GarboardAppliesSlowly, eval_time: 0m, exp_alerts: []}
       - alertname: GarboardAppliesSlowly
@@ -158,8 +151,7 @@ tests:
   - name: GarboardWatchersLag
     interval: 1m
     input_series:
-      - {series: 'garboard_certificate_expiry_timestamp_seconds{instance="m1"}', values: '0x40'}
-      - {series: 'etcd_debugging_mvcc_slow_watcher_total{instance="m1"}', values: '200x40'}
+      - {series: 'garboard_problem{instance="m1", code="watchers_lagging"}', values: '0x2 1x60'}
     alert_rule_test:
       - {alertname: GarboardWatchersLag, eval_time: 0m, exp_alerts: []}
       - alertname: GarboardWatchersLag
@@ -224,21 +216,9 @@ tests:
   - name: GarboardBackupLate
     interval: 1m
     input_series:
-      - {series: 'garboard_backup_saved_timestamp_seconds{instance="m1"}', values: '0x60'}
+      - {series: 'garboard_problem{instance="m1", code="backup_late"}', values: '0x2 1x60'}
     alert_rule_test:
       - {alertname: GarboardBackupLate, eval_time: 0m, exp_alerts: []}
-      - alertname: GarboardBackupLate
-        eval_time: 40m
-        exp_alerts:
-          - exp_labels: {severity: critical}
-            exp_annotations:
-              summary: 'The newest backup is too old, or the clock of the member that writes them is wrong.'
-              runbook: backup-restore.md#monitoring
-  - name: GarboardBackupLate with a clock that is ahead
-    interval: 1m
-    input_series:
-      - {series: 'garboard_backup_saved_timestamp_seconds{instance="m1"}', values: '3600+60x60'}
-    alert_rule_test:
       - alertname: GarboardBackupLate
         eval_time: 40m
         exp_alerts:
@@ -249,7 +229,7 @@ tests:
   - name: GarboardBackupUnproven
     interval: 1m
     input_series:
-      - {series: 'garboard_backup_proven_timestamp_seconds{instance="m1"}', values: '0x3200'}
+      - {series: 'garboard_problem{instance="m1", code="backup_unproven"}', values: '0x2900 1x300'}
     alert_rule_test:
       - {alertname: GarboardBackupUnproven, eval_time: 0m, exp_alerts: []}
       - alertname: GarboardBackupUnproven
@@ -262,7 +242,7 @@ tests:
   - name: GarboardBackupDiffers
     interval: 1m
     input_series:
-      - {series: 'garboard_backup_failed_tests_total{instance="m1"}', values: '0x5 1x10'}
+      - {series: 'garboard_problem{instance="m1", code="backup_differs"}', values: '0x2 1x60'}
     alert_rule_test:
       - {alertname: GarboardBackupDiffers, eval_time: 0m, exp_alerts: []}
       - alertname: GarboardBackupDiffers
@@ -276,6 +256,7 @@ tests:
     interval: 1m
     input_series:
       - {series: 'garboard_backup_unreadable_files{instance="m1"}', values: '0x2 2x10'}
+      - {series: 'garboard_problem{instance="m1", code="backup_unreadable"}', values: '0x2 1x60'}
     alert_rule_test:
       - {alertname: GarboardBackupUnreadable, eval_time: 0m, exp_alerts: []}
       - alertname: GarboardBackupUnreadable
@@ -288,7 +269,7 @@ tests:
   - name: GarboardBackupHasGap
     interval: 1m
     input_series:
-      - {series: 'garboard_backup_gaps_total{instance="m1"}', values: '0x5 1x10'}
+      - {series: 'garboard_problem{instance="m1", code="backup_gap"}', values: '0x2 1x60'}
     alert_rule_test:
       - {alertname: GarboardBackupHasGap, eval_time: 0m, exp_alerts: []}
       - alertname: GarboardBackupHasGap

@@ -1,6 +1,6 @@
 # These rules are self-contained. Each alert names the section under docs/ that says what to do.
 # Each cluster needs a job of its own. The rules follow each member's list of problems, garboard_problem. The part after "or" is for
-# proxies and earlier releases, which have no list; garboard_certificate_expiry_timestamp_seconds tells them from an etcd.
+# proxies, which have no list.
 # Rules without garboard_problem use a series whose labels name the resource, the file or the reason.
 # alerts.test.yaml has a case for each: promtool test rules alerts.test.yaml
 groups:
@@ -55,52 +55,40 @@ groups:
           summary: '{{ $labels.instance }} reports {{ $labels.code }}: run garboard status.'
           runbook: troubleshooting.md#problems-by-code
       - alert: GarboardNothingApplied
-        expr: |
-          max without (code, severity) (garboard_problem{code="apply_stalled"}) == 1
-          or (garboard_apply_stalled == 1) unless on (job, instance) garboard_problem{code="apply_stalled"}
+        expr: max without (code, severity) (garboard_problem{code="apply_stalled"}) == 1
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.instance }} takes no writes: most often the disk of its backend is full.'
           runbook: troubleshooting.md#disk-full
       - alert: GarboardLogDamaged
-        expr: |
-          max without (code, severity) (garboard_problem{code="wal_damaged"}) == 1
-          or (garboard_log_repaired == 1 or garboard_log_lacks_entries == 1) unless on (job, instance) garboard_problem{code="wal_damaged"}
+        expr: max without (code, severity) (garboard_problem{code="wal_damaged"}) == 1
         labels: {severity: warning}
         annotations:
           summary: 'The disk of {{ $labels.instance }} has corrupted its WAL. The WAL was repaired; replace the disk.'
           runbook: troubleshooting.md#disk-corruption
       - alert: GarboardEngineDamaged
-        expr: |
-          max without (code, severity) (garboard_problem{code="backend_damaged"}) == 1
-          or (garboard_engine_damaged_rows > 0 or garboard_engine_replaced == 1) unless on (job, instance) garboard_problem{code="backend_damaged"}
+        expr: max without (code, severity) (garboard_problem{code="backend_damaged"}) == 1
         labels: {severity: critical}
         annotations:
           summary: 'The disk of {{ $labels.instance }} has corrupted its backend.'
           runbook: troubleshooting.md#disk-corruption
       - alert: GarboardSlowDisk
-        expr: |
-          max without (code, severity) (garboard_problem{code=~"disk_slow|disk_hung"}) == 1
-          or (garboard_wal_stalled == 1 or rate(etcd_disk_wal_fsync_duration_seconds_sum[2m]) / rate(etcd_disk_wal_fsync_duration_seconds_count[2m]) > 0.1) and on (job, instance) garboard_certificate_expiry_timestamp_seconds unless on (job, instance) garboard_problem{code=~"disk_slow|disk_hung"}
+        expr: max without (code, severity) (garboard_problem{code=~"disk_slow|disk_hung"}) == 1
         for: 2m
         labels: {severity: warning}
         annotations:
           summary: 'The disk of {{ $labels.instance }} is slow: a WAL fsync takes over 100 ms.'
           runbook: troubleshooting.md#slow-disk-or-broken-link
       - alert: GarboardBrokenLink
-        expr: |
-          etcd_network_active_peers == 0 and on (job, instance) garboard_problem{code="broken_link"} == 1
-          or (etcd_network_active_peers == 0 and on (job, Remote) etcd_network_active_peers == 1) and on (job, instance) garboard_certificate_expiry_timestamp_seconds unless on (job, instance) garboard_problem{code="broken_link"}
+        expr: etcd_network_active_peers == 0 and on (job, instance) garboard_problem{code="broken_link"} == 1
         for: 2m
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} cannot reach member {{ $labels.Remote }}, which another member reaches.'
           runbook: troubleshooting.md#slow-disk-or-broken-link
       - alert: GarboardSpaceRunsOut
-        expr: |
-          garboard_quota_used_bytes / etcd_server_quota_backend_bytes and on (job, instance) garboard_problem{code="quota_nearly_full"} == 1
-          or (garboard_quota_used_bytes / etcd_server_quota_backend_bytes > 0.8) unless on (job, instance) garboard_problem{code="quota_nearly_full"}
+        expr: garboard_quota_used_bytes / etcd_server_quota_backend_bytes and on (job, instance) garboard_problem{code="quota_nearly_full"} == 1
         for: 10m
         labels: {severity: warning}
         annotations:
@@ -113,36 +101,28 @@ groups:
           summary: '{{ $labels.instance }} is at its {{ $labels.cause }} and refuses writes{{ with $labels.resource }} of {{ . }}{{ end }}{{ with $labels.resource_namespace }} in namespace {{ . }}{{ end }}{{ with $labels.control_plane }} under {{ . }}{{ end }}{{ if not (or $labels.resource $labels.control_plane) }}: the store is too small, and no resource stands out{{ end }}.'
           runbook: troubleshooting.md#quota-exceeded
       - alert: GarboardMemoryRunsOut
-        expr: |
-          garboard_suggested_memory_limit_bytes and on (job, instance) garboard_problem{code="memory_nearly_full"} == 1
-          or (garboard_suggested_memory_limit_bytes and garboard_index_heap_bytes / garboard_index_heap_limit_bytes > 0.8) unless on (job, instance) garboard_problem{code="memory_nearly_full"}
+        expr: garboard_suggested_memory_limit_bytes and on (job, instance) garboard_problem{code="memory_nearly_full"} == 1
         for: 1m
         labels: {severity: warning}
         annotations:
           summary: 'Keys and leases nearly fill the heap of {{ $labels.instance }}: delete some, or set its memory limit to {{ $value | humanize1024 }}.'
           runbook: troubleshooting.md#quota-exceeded
       - alert: GarboardReadsWait
-        expr: |
-          max without (code, severity) (garboard_problem{code="reads_slow"}) == 1
-          or (increase(etcd_server_slow_read_indexes_total[5m]) > 5) and on (job, instance) garboard_certificate_expiry_timestamp_seconds unless on (job, instance) garboard_problem{code="reads_slow"}
+        expr: max without (code, severity) (garboard_problem{code="reads_slow"}) == 1
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: 'Reads on {{ $labels.instance }} wait long for the leader to confirm that it leads: check the peer connections.'
           runbook: troubleshooting.md#slow-requests
       - alert: GarboardAppliesSlowly
-        expr: |
-          max without (code, severity) (garboard_problem{code="applies_slow"}) == 1
-          or (increase(etcd_server_slow_apply_total[5m]) > 5) and on (job, instance) garboard_certificate_expiry_timestamp_seconds unless on (job, instance) garboard_problem{code="applies_slow"}
+        expr: max without (code, severity) (garboard_problem{code="applies_slow"}) == 1
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} is slow to apply writes: large transactions, or a slow disk under the backend.'
           runbook: troubleshooting.md#slow-requests
       - alert: GarboardWatchersLag
-        expr: |
-          max without (code, severity) (garboard_problem{code="watchers_lagging"}) == 1
-          or (min_over_time(etcd_debugging_mvcc_slow_watcher_total[5m]) > 0) and on (job, instance) garboard_certificate_expiry_timestamp_seconds unless on (job, instance) garboard_problem{code="watchers_lagging"}
+        expr: max without (code, severity) (garboard_problem{code="watchers_lagging"}) == 1
         for: 15m
         labels: {severity: warning}
         annotations:
@@ -192,43 +172,33 @@ groups:
           summary: '{{ $value }} data keys are in use on {{ $labels.instance }}: the re-encryption after a rotation does not finish.'
           runbook: encryption.md#rotate-keys
       - alert: GarboardBackupLate
-        expr: |
-          max by (job) (garboard_problem{code="backup_late"}) == 1
-          or (abs(time() - max by (job) (garboard_backup_saved_timestamp_seconds)) > 900) unless on (job) garboard_problem{code="backup_late"}
+        expr: max by (job) (garboard_problem{code="backup_late"}) == 1
         for: 5m
         labels: {severity: critical}
         annotations:
           summary: 'The newest backup is too old, or the clock of the member that writes them is wrong.'
           runbook: backup-restore.md#monitoring
       - alert: GarboardBackupUnproven
-        expr: |
-          max by (job) (garboard_problem{code="backup_unproven"}) == 1
-          or (abs(time() - max by (job) (garboard_backup_proven_timestamp_seconds)) > 172800) unless on (job) garboard_problem{code="backup_unproven"}
+        expr: max by (job) (garboard_problem{code="backup_unproven"}) == 1
         for: 1h
         labels: {severity: warning}
         annotations:
           summary: 'No backup was restored as a test for two days.'
           runbook: backup-restore.md#monitoring
       - alert: GarboardBackupDiffers
-        expr: |
-          max without (code, severity) (garboard_problem{code="backup_differs"}) == 1
-          or (increase(garboard_backup_failed_tests_total[1h]) > 0) unless on (job, instance) garboard_problem{code="backup_differs"}
+        expr: max without (code, severity) (garboard_problem{code="backup_differs"}) == 1
         labels: {severity: critical}
         annotations:
           summary: 'A backup that was restored as a test is not what {{ $labels.instance }} has. A full backup follows.'
           runbook: backup-restore.md#monitoring
       - alert: GarboardBackupUnreadable
-        expr: |
-          garboard_backup_unreadable_files and on (job, instance) garboard_problem{code="backup_unreadable"} == 1
-          or (garboard_backup_unreadable_files > 0) unless on (job, instance) garboard_problem{code="backup_unreadable"}
+        expr: garboard_backup_unreadable_files and on (job, instance) garboard_problem{code="backup_unreadable"} == 1
         labels: {severity: critical}
         annotations:
           summary: '{{ $value }} files of the backup need a key that was retired.'
           runbook: backup-restore.md#monitoring
       - alert: GarboardBackupHasGap
-        expr: |
-          max without (code, severity) (garboard_problem{code="backup_gap"}) == 1
-          or (increase(garboard_backup_gaps_total[1h]) > 0) unless on (job, instance) garboard_problem{code="backup_gap"}
+        expr: max without (code, severity) (garboard_problem{code="backup_gap"}) == 1
         labels: {severity: warning}
         annotations:
           summary: 'Some revisions cannot be restored: the backup store was down for too long, or files or their key were lost.'
@@ -254,27 +224,21 @@ groups:
           summary: '{{ $labels.instance }} is not ready ({{ or $labels.reason "starting" }}). Its log and /readyz name the command that decides.'
           runbook: self-managed.md#when-a-member-waits
       - alert: GarboardSettingIgnored
-        expr: |
-          max without (code, severity) (garboard_problem{code="setting_ignored"}) == 1
-          or (garboard_self_managed_setting_ignored == 1) unless on (job, instance) garboard_problem{code="setting_ignored"}
+        expr: max without (code, severity) (garboard_problem{code="setting_ignored"}) == 1
         for: 2m
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} does not carry out its restore or continue-from setting. Its log says why.'
           runbook: self-managed.md#decisions
       - alert: GarboardDataSetAside
-        expr: |
-          max without (code, severity) (garboard_problem{code="data_set_aside"}) == 1
-          or (garboard_kept_copies > 0) unless on (job, instance) garboard_problem{code="data_set_aside"}
+        expr: max without (code, severity) (garboard_problem{code="data_set_aside"}) == 1
         for: 30m
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} keeps data that it has set aside. Delete it once you do not need it.'
           runbook: restarts.md#kept-copies
       - alert: GarboardBackupStoreShared
-        expr: |
-          max without (code, severity) (garboard_problem{code="backup_store_shared"}) == 1
-          or (garboard_backup_other_histories > 0) unless on (job, instance) garboard_problem{code="backup_store_shared"}
+        expr: max without (code, severity) (garboard_problem{code="backup_store_shared"}) == 1
         for: 15m
         labels: {severity: warning}
         annotations:

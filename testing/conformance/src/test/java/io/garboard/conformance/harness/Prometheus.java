@@ -89,9 +89,7 @@ public final class Prometheus implements AutoCloseable {
     /** Those of {@code alerts.yaml} for whoever waits for no minutes; {@code alerts.test.yaml} has the real times. */
     private static String impatientAlerts() throws IOException {
         return Files.readString(Binaries.repositoryRoot().resolve("deploy/monitoring/alerts.yaml"))
-                .replaceAll("(?m)^ *for: .*\n", "")
-                .replaceAll("(min_over_time\\(\\w+)\\[5m]", "$1[5s]")
-                .replaceAll("> (900|172800)\\)", "> 10)");
+                .replaceAll("(?m)^ *for: .*\n", "");
     }
 
     /** Waits until a query has a result, and returns the names of the labels that its series have. */
