@@ -83,7 +83,6 @@
   env:
     - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
     {{- if $managed }}
-    {{- /* An environment variable, because an older image would reject an unknown flag. */}}
     - {name: GARBOARD_LEAVE_FILE, value: /etc/garboard/members/{{ $store }}-next.yaml}
     {{- end }}
     {{- range $main | ternary $v.extraEnv list }}

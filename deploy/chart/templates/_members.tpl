@@ -1,4 +1,4 @@
-{{- /* `helm upgrade --reuse-values` lacks the values that an earlier chart lacked, so their defaults are here. */}}
+{{- /* A value may be null, or missing after `helm upgrade --reuse-values`, so the templates have defaults too. */}}
 {{- define "garboard.selfManaged" }}
 {{- if and (ne .Values.mode "proxy") (ne (toString .Values.selfManaged) "false") }}true{{ end }}
 {{- end }}

@@ -52,7 +52,7 @@ final class CertificateGuard {
             return opening;
         }
         // An older etcd rejects any token, so it gets the gateway header. Otherwise the token is better: etcd logs a
-        // warning for each such header, and earlier Garboard releases ignore the header.
+        // warning for each such header.
         return rejectsAnyToken ? opening.guarded(null, true) : opening.guarded(PLACEHOLDER_TOKEN, false);
     }
 

@@ -53,7 +53,6 @@ final class CreateSecretsCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         KubernetesNamespace namespace = new KubernetesNamespace(environment);
-        // Environment variables, not flags: an image older than the chart would reject an unknown flag.
         String renewal = environment.getOrDefault("RENEWAL", "");
         String apiServerSecret = environment.getOrDefault("APISERVER_SECRET", "");
         ReleaseSecrets secrets = new ReleaseSecrets(namespace, release, renewal, InstantSource.system(), output::line);
