@@ -114,7 +114,7 @@ class OptionParserTest {
         refused("Unknown options: '--nonsense'", "--nonsense", "1");
         refused("Unmatched argument at index 0: 'x'", "x");
         refused("Missing required parameter for option '--runs'", "--runs");
-        refused("option '--runs' (<runs>) should be specified only once", "--runs", "1", "--runs", "2");
+        refused("option '--runs' (N) should be specified only once", "--runs", "1", "--runs", "2");
         refused("--runs 0 (expected: a whole number, at least 1)", "--runs", "0");
         refused("Invalid value for option '--in-flight'", "--in-flight", "1,many");
         refused("--members 2 (expected: 1, 3, 5 or 7)", "--members", "2");
