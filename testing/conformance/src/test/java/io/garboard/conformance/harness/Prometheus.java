@@ -27,9 +27,26 @@ import org.jspecify.annotations.Nullable;
 public final class Prometheus implements AutoCloseable {
 
     private static final Duration PATIENCE = Duration.ofMinutes(3);
-    /** These are listed only after minutes, so their rules go by the members' other metrics here, as they do for a proxy. */
+    /** These are listed only after minutes, so their rules go by the members' other metrics here. */
     private static final String LATE_CODES =
             "reads_slow|applies_slow|watchers_lagging|data_keys_pile_up|backup_late|backup_unproven|setting_ignored";
+
+    private static final String OF_GARBOARD = " and on (job, instance) garboard_certificate_expiry_timestamp_seconds";
+
+    /** Stand-ins for late problems, from the metrics by which a member finds them. Each is 1 as soon as the cause is there. */
+    private static final Map<String, String> EARLY_CAUSES = Map.of(
+            "reads_slow",
+            "increase(etcd_server_slow_read_indexes_total[5m]) > bool 5" + OF_GARBOARD,
+            "applies_slow",
+            "increase(etcd_server_slow_apply_total[5m]) > bool 5" + OF_GARBOARD,
+            "watchers_lagging",
+            "min_over_time(etcd_debugging_mvcc_slow_watcher_total[5s]) > bool 0" + OF_GARBOARD,
+            "backup_late",
+            "abs(time() - max by (job) (garboard_backup_saved_timestamp_seconds)) > bool 10",
+            "backup_unproven",
+            "abs(time() - max by (job) (garboard_backup_proven_timestamp_seconds)) > bool 10",
+            "setting_ignored",
+            "garboard_self_managed_setting_ignored");
 
     private static final HttpClient HTTP = HttpClient.newHttpClient();
     private static final Pattern LABEL_NAME = Pattern.compile("\"(\\w+)\":\"");
@@ -88,8 +105,12 @@ public final class Prometheus implements AutoCloseable {
 
     /** Those of {@code alerts.yaml} for whoever waits for no minutes; {@code alerts.test.yaml} has the real times. */
     private static String impatientAlerts() throws IOException {
-        return Files.readString(Binaries.repositoryRoot().resolve("deploy/monitoring/alerts.yaml"))
+        String rules = Files.readString(Binaries.repositoryRoot().resolve("deploy/monitoring/alerts.yaml"))
                 .replaceAll("(?m)^ *for: .*\n", "");
+        for (Map.Entry<String, String> cause : EARLY_CAUSES.entrySet()) {
+            rules = rules.replace("garboard_problem{code=\"" + cause.getKey() + "\"}", "(" + cause.getValue() + ")");
+        }
+        return rules;
     }
 
     /** Waits until a query has a result, and returns the names of the labels that its series have. */
