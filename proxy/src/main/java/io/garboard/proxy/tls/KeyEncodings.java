@@ -2,12 +2,14 @@ package io.garboard.proxy.tls;
 
 import java.io.IOException;
 import java.security.GeneralSecurityException;
+import java.security.Key;
 import java.security.KeyFactory;
 import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.security.interfaces.RSAPrivateCrtKey;
 import java.security.spec.RSAPublicKeySpec;
 import java.security.spec.X509EncodedKeySpec;
+import java.util.Set;
 import org.bouncycastle.asn1.ASN1Integer;
 import org.bouncycastle.asn1.ASN1OctetString;
 import org.bouncycastle.asn1.ASN1Sequence;
@@ -45,17 +47,25 @@ public final class KeyEncodings {
         } else {
             info = PrivateKeyInfo.getInstance(key);
         }
-        return new JcaPEMKeyConverter().getPrivateKey(info);
+        return supported(new JcaPEMKeyConverter().getPrivateKey(info));
     }
 
     /** PKCS #1 begins with the modulus, and X.509 with the algorithm. */
     static PublicKey publicKey(byte[] encoded) throws IOException {
         ASN1Sequence key = ASN1Sequence.getInstance(encoded);
-        return new JcaPEMKeyConverter()
+        return supported(new JcaPEMKeyConverter()
                 .getPublicKey(
                         key.getObjectAt(0) instanceof ASN1Integer
                                 ? new SubjectPublicKeyInfo(RSA, key)
-                                : SubjectPublicKeyInfo.getInstance(key));
+                                : SubjectPublicKeyInfo.getInstance(key)));
+    }
+
+    /** The converter also takes kinds that etcd refuses, such as DSA. */
+    private static <K extends Key> K supported(K key) throws IOException {
+        if (!Set.of("RSA", "EC", "EdDSA").contains(key.getAlgorithm())) {
+            throw new IOException("the key's algorithm is " + key.getAlgorithm());
+        }
+        return key;
     }
 
     public static PublicKey publicKeyOf(PrivateKey key) throws GeneralSecurityException, IOException {

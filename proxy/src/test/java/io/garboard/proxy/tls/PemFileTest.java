@@ -10,6 +10,7 @@ import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.KeyPairGenerator;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -74,6 +75,12 @@ class PemFileTest {
                 .hasMessageContaining("passphrase");
         assertThatThrownBy(file(SelfSigned.pem("EC PRIVATE KEY", new byte[40]), UTF_8)::privateKey)
                 .hasMessageContaining("cannot parse the private key");
+        byte[] unsupported = KeyPairGenerator.getInstance("X25519")
+                .generateKeyPair()
+                .getPrivate()
+                .getEncoded();
+        assertThatThrownBy(file(SelfSigned.pem("PRIVATE KEY", unsupported), UTF_8)::privateKey)
+                .hasMessageContaining("expected: RSA, ECDSA");
         assertThatThrownBy(() -> PemFile.read(dir.resolve("none")))
                 .hasMessageContaining("none: no such file or directory");
     }
