@@ -48,7 +48,9 @@ public final class TextFiles {
         YamlUnicodeReader reader = new YamlUnicodeReader(new ByteArrayInputStream(bytes.array()));
         var unused = reader.read(new char[0]);
         CharBuffer chars = reader.getEncoding().decode(bytes);
-        if (chars.hasRemaining() && chars.charAt(0) == '\uFEFF') {
+        // The reader takes a lone UTF-16 BOM for half of a UTF-32 one, which decodes to the replacement character.
+        if (chars.hasRemaining()
+                && (chars.charAt(0) == '\uFEFF' || (chars.length() == 1 && chars.charAt(0) == '\uFFFD'))) {
             chars.position(1);
         }
         ByteBuffer utf8 = ByteBuffer.allocate(3 * chars.length());
