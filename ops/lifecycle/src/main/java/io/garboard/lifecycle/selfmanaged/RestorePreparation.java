@@ -77,8 +77,7 @@ public final class RestorePreparation {
         if (Objects.equals(present, setting) && isFirstMember == isStagingMember) {
             return;
         }
-        if (present != null
-                && dir.markers().switches().contains(present.values().marker())) {
+        if (present != null && present.values().isIn(dir.markers().switches())) {
             announced = announcement(present).build();
         } else {
             cancel();
