@@ -74,9 +74,10 @@ class ChecksTest {
         assertThat(codes(ofMetrics)).containsExactly(code);
     }
 
+    /** A misspelt metric would read as no problem. The reference is checked against a real member. */
     @Test
-    void everyMetricThatIsReadHasARule() throws IOException {
-        String rules = Files.readString(Path.of("../../deploy/chart/files/alerts.yaml"));
+    void everyMetricThatIsReadExists() throws IOException {
+        String reference = Files.readString(Path.of("../../docs/metrics.md"));
         Set<String> read = new HashSet<>();
         new MetricCheck(
                         name -> {
@@ -88,7 +89,7 @@ class ChecksTest {
                         Map.of())
                 .run(problem -> {});
 
-        assertThat(read).hasSizeGreaterThan(15).allMatch(rules::contains);
+        assertThat(read).hasSizeGreaterThan(15).allMatch(name -> reference.contains("`" + name + "`"));
     }
 
     @Test
