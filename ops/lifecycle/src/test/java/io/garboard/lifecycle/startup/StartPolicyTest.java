@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** The manual's table, for the steps that need no other member. A directory is the list of its files below {@code member}. */
 class StartPolicyTest {
 
-    private static final WalIdentity IDENTITY = new WalIdentity(1, 2);
+    static final WalIdentity IDENTITY = new WalIdentity(1, 2);
 
     /** {@code WAL} is a whole WAL, and {@code TAIL} one that was truncated. {@code d64} is the hash of the member's name. */
     @ParameterizedTest
@@ -100,7 +100,7 @@ class StartPolicyTest {
                 .isEqualTo(expected);
     }
 
-    private static void create(DataDir dir, String files) throws IOException {
+    static void create(DataDir dir, String files) throws IOException {
         for (String name : files.split(" ", -1)) {
             if (name.equals("WAL") || name.equals("TAIL")) {
                 LogPosition start = name.equals("WAL") ? LogPosition.START : new LogPosition(9, 1);
