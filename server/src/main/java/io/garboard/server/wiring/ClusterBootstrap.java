@@ -8,7 +8,9 @@ import io.garboard.core.peer.PeerDirectory;
 import io.garboard.core.peer.PeerDirectory.RemoteCluster;
 import io.garboard.core.wal.WalIdentity;
 import io.garboard.lifecycle.startup.Bootstrap;
+import io.garboard.lifecycle.startup.Mode;
 import io.garboard.lifecycle.startup.Startup;
+import io.garboard.proxy.tls.PeerTlsConfig;
 import io.garboard.server.config.ConfigException;
 import io.garboard.server.config.InitialCluster;
 import io.garboard.server.config.ServerConfig;
@@ -38,6 +40,18 @@ public final class ClusterBootstrap implements Bootstrap.InitialFlags {
             OpenPorts.refuse(config.proxy());
         }
         return Bootstrap.run(plan, config.selfManaged() == null ? new ClusterBootstrap(config) : null, dir, directory);
+    }
+
+    public static Mode.Plain plainMode(ServerConfig config) {
+        PeerTlsConfig tls = config.proxy().peerTls();
+        return new Mode.Plain(
+                advertisedUrls(config), config.initialCluster().members(), tls != null && tls.trustsCallers());
+    }
+
+    /** Returns {@code --initial-advertise-peer-urls}, or an empty list for its default, which is no real address. */
+    static List<String> advertisedUrls(ServerConfig config) {
+        List<String> urls = config.initialCluster().advertisedPeerUrls();
+        return urls.equals(List.of("http://localhost:2380")) ? List.of() : urls;
     }
 
     @Override

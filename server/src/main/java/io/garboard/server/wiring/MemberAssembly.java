@@ -124,11 +124,12 @@ public final class MemberAssembly implements ServerAssembly {
         ProxyServer proxy = null;
         EncryptionWiring encryption = null;
         HealthWiring health = starter.host().health();
+        List<String> advertised = ClusterBootstrap.advertisedUrls(config);
         health.add(new RecoveryCheck(
                 member,
-                starter.host().startup().flags(),
-                starter.advertisedUrls(),
-                new PeerUrlAliases(starter.advertisedUrls())::includeAny,
+                starter.host().lifecycle().flags(),
+                advertised,
+                new PeerUrlAliases(advertised)::includeAny,
                 starter.copies()::keepsOutrunWal));
         ConsoleService console = health.started(member, metrics, backup, encryptionConfig);
         try {
@@ -237,11 +238,7 @@ public final class MemberAssembly implements ServerAssembly {
         if (encryption != null) {
             encryption.close();
         }
-        try {
-            member.close();
-        } catch (StorageException e) {
-            failure.addSuppressed(e);
-        }
+        MemberStarter.closeAfter(failure, member);
     }
 
     /** A running member and its API. Closing stops the API first, then the WAL, then the backend. */

@@ -12,7 +12,7 @@ import io.garboard.core.node.FaultHandler;
 import io.garboard.core.peer.wire.ManagedStatus;
 import io.garboard.core.service.MemberSoftware;
 import io.garboard.lifecycle.startup.Bootstrap;
-import io.garboard.lifecycle.startup.ManagedStartup;
+import io.garboard.lifecycle.startup.Need;
 import io.garboard.lifecycle.startup.Startup;
 import io.garboard.proxy.WarmUp;
 import io.garboard.proxy.metrics.Durations.Kind;
@@ -20,7 +20,6 @@ import io.garboard.proxy.metrics.MetricsRegistry;
 import io.garboard.proxy.peer.HttpPeerNetwork;
 import io.garboard.proxy.peer.PeerUrlFlags;
 import io.garboard.proxy.peer.RemoteMembers;
-import io.garboard.proxy.tls.PeerTlsConfig;
 import io.garboard.server.config.FeatureGates.Gate;
 import io.garboard.server.config.ServerConfig;
 import io.garboard.server.launch.DataDirectory;
@@ -34,8 +33,6 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Opens the storage and the peer network, and starts a member on them. A failed attempt closes what it has opened. */
 record MemberStarter(
@@ -46,25 +43,25 @@ record MemberStarter(
         WarmUp warmUp,
         FaultHandler faults) {
 
-    private static final Logger LOG = LoggerFactory.getLogger(MemberStarter.class);
-
     record Started(RaftMember member, MetricsRegistry metrics, StateMachineStorageProvider backend) {}
 
-    /**
-     * Starts the member, and retries with the next startup plan after each data failure that it can recover from.
-     *
-     * @param managed null without {@code --self-managed}
-     */
+    /** Meets the lifecycle's needs until the member runs. {@code managed} is null without {@code --self-managed}. */
     Started start(@Nullable SelfManagement managed, RemovalListener removal)
             throws StartException, InterruptedException {
         try {
+            Need need = host.start(managed == null ? ClusterBootstrap.plainMode(config) : managed.mode());
             while (true) {
+                Need.Open open = (Need.Open) (managed == null ? need : managed.await(need));
                 try {
-                    return managed == null
-                            ? completeStart(start(host.startup().next(), () -> null, removal))
-                            : managed.supervise(start(managed.awaitPlan(), managed::status, managed::removed));
+                    return complete(
+                            open,
+                            managed,
+                            managed == null
+                                    ? start(open.plan(), () -> null, removal)
+                                    : start(open.plan(), managed::status, managed::removed));
                 } catch (StartException e) {
-                    if (!host.startup().recovers(e)) {
+                    need = open.failed().with(e);
+                    if (need instanceof Need.End) {
                         throw e;
                     }
                 }
@@ -74,34 +71,23 @@ record MemberStarter(
         }
     }
 
-    /** Returns {@code --initial-advertise-peer-urls}, or an empty list for its default, which is no real address. */
-    List<String> advertisedUrls() {
-        List<String> urls = config.initialCluster().advertisedPeerUrls();
-        return urls.equals(List.of("http://localhost:2380")) ? List.of() : urls;
-    }
-
-    /**
-     * Completes the start of a member that is not self-managed. A member that authenticates its peers and may have lost
-     * its disk pauses here, so that its former cluster can contact it before it serves clients and probes.
-     */
-    private Started completeStart(Started started) throws IOException, InterruptedException {
+    private Started complete(Need.Open open, @Nullable SelfManagement managed, Started started)
+            throws IOException, InterruptedException {
         RaftMember member = started.member();
+        if (managed != null) {
+            managed.onMemberStarted(member);
+        }
+        Need need;
         try {
-            host.startup().started();
+            need = open.then().with(member.membership(), member.mayHaveLostDisk());
         } catch (IOException e) {
-            try {
-                member.close();
-            } catch (StorageException close) {
-                e.addSuppressed(close);
-            }
+            closeAfter(e, member);
             throw e;
         }
-        Bootstrap.handleAddressChange(
-                member.membership(), advertisedUrls(), config.initialCluster().members());
-        PeerTlsConfig tls = config.proxy().peerTls();
-        if (tls != null && tls.trustsCallers() && member.mayHaveLostDisk()) {
-            LOG.info("this member is empty and alone: listening for running members before serving");
-            TimeUnit.NANOSECONDS.sleep(ManagedStartup.QUIET_NANOS);
+        if (managed != null) {
+            managed.supervise(started.metrics(), need);
+        } else if (need instanceof Need.Pause pause) {
+            TimeUnit.NANOSECONDS.sleep(pause.nanos());
         }
         return started;
     }
@@ -134,15 +120,15 @@ record MemberStarter(
                     metrics.meters(),
                     status,
                     new PeerUrlFlags(
-                            advertisedUrls(),
+                            ClusterBootstrap.advertisedUrls(config),
                             config.initialCluster().members().values().stream()
                                     .flatMap(List::stream)
                                     .toList()));
         } catch (IOException | IllegalArgumentException e) {
-            closeAfter(e, storage);
+            closeAfter(e, storage::close);
             throw failure(e);
         } catch (InterruptedException | RuntimeException e) {
-            closeAfter(e, storage);
+            closeAfter(e, storage::close);
             throw e;
         }
         host.health().watch(network);
@@ -169,7 +155,7 @@ record MemberStarter(
 
     private MemberStorage openStorage(Startup.Plan plan) throws StartException {
         try {
-            return host.startup().open(plan);
+            return host.lifecycle().open(plan);
         } catch (StorageException | IOException | IllegalArgumentException e) {
             throw failure(e);
         }
@@ -189,10 +175,10 @@ record MemberStarter(
                 config, plan, data.dir(), new RemoteMembers(config.proxy().peerTls()));
     }
 
-    private static void closeAfter(Exception failure, MemberStorage storage) {
+    static void closeAfter(Exception failure, AutoCloseable part) {
         try {
-            storage.close();
-        } catch (StorageException e) {
+            part.close();
+        } catch (Exception e) {
             failure.addSuppressed(e);
         }
     }

@@ -12,6 +12,10 @@ import io.garboard.core.member.state.MemberObservers;
 import io.garboard.core.service.SnapshotStream;
 import io.garboard.etcd.rpc.SnapshotResponse;
 import io.garboard.lifecycle.restore.Restoration;
+import io.garboard.lifecycle.startup.Lifecycle;
+import io.garboard.lifecycle.startup.Mode;
+import io.garboard.lifecycle.startup.Need;
+import io.garboard.lifecycle.startup.StartEnvironment;
 import io.garboard.lifecycle.startup.Startup;
 import io.garboard.server.config.ConfigException;
 import io.garboard.server.config.ConfigLoader;
@@ -83,7 +87,7 @@ public final class ScratchMember implements AutoCloseable {
     }
 
     void finishInterruptedSwap() throws IOException {
-        var unused = startup().prepare();
+        var unused = lifecycle().begin();
     }
 
     /** Starts the member, applies its whole WAL, and returns a snapshot of the result. */
@@ -145,30 +149,33 @@ public final class ScratchMember implements AutoCloseable {
         new HaltingFaultHandler().halt(reason, cause);
     }
 
-    private Startup startup() {
-        return new Startup(
+    private Lifecycle lifecycle() {
+        return new Lifecycle(
                 dir,
                 config.startFlags(config.backend(), backends.catalog().names()),
                 config.core().cluster(),
-                backends::backends);
+                backends::backends,
+                StartEnvironment.system());
     }
 
     private RaftMember start() throws IOException, StorageException {
-        Startup startup = startup();
+        Lifecycle lifecycle = lifecycle();
         dir.disk().createDirectories(dir.path(Name.SNAP));
-        var unused = startup.prepare();
+        Need need = ((Need.Configure) lifecycle.begin()).then().with(Mode.Plain.WITHOUT_PEERS);
         while (true) {
-            Startup.Plan plan = startup.next();
+            Need.Open open = (Need.Open) need;
+            Startup.Plan plan = open.plan();
             try {
                 return RaftMember.start(
                         config.core().member(Objects.requireNonNull(plan.identity()), plan.settings(), dir.wal()),
                         MemberEnvironment.system(),
-                        startup.open(plan),
+                        lifecycle.open(plan),
                         AutoCompaction.off(),
                         MemberObservers.NONE,
                         this::halt);
             } catch (IOException | StorageException e) {
-                if (!startup.recovers(e)) {
+                need = open.failed().with(e);
+                if (need instanceof Need.End) {
                     throw e;
                 }
             }

@@ -1,6 +1,6 @@
 package io.garboard.server.wiring;
 
-import io.garboard.config.ErrorText;
+import io.garboard.core.member.RaftMember;
 import io.garboard.core.member.state.RemovalListener;
 import io.garboard.core.peer.Survey;
 import io.garboard.core.peer.wire.ManagedStatus;
@@ -11,19 +11,18 @@ import io.garboard.lifecycle.restore.StoreBackups;
 import io.garboard.lifecycle.selfmanaged.Action;
 import io.garboard.lifecycle.selfmanaged.Reconciler;
 import io.garboard.lifecycle.selfmanaged.Waiting;
-import io.garboard.lifecycle.startup.ManagedStartup;
-import io.garboard.lifecycle.startup.Startup;
+import io.garboard.lifecycle.startup.Lifecycle;
+import io.garboard.lifecycle.startup.Mode;
+import io.garboard.lifecycle.startup.Need;
 import io.garboard.proxy.metrics.MetricsRegistry;
 import io.garboard.proxy.peer.PeerSurveys;
 import io.garboard.server.config.Departure;
 import io.garboard.server.config.SelfManagedFlags;
 import io.garboard.server.config.ServerConfig;
-import io.garboard.server.launch.StartException;
-import io.garboard.server.wiring.MemberStarter.Started;
-import io.garboard.spi.storage.StorageException;
 import io.micrometer.core.instrument.Gauge;
 import java.io.IOException;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -33,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Provides a self-managed member's {@link ManagedStartup} and {@link Reconciler} with networking and a thread. */
+/** Provides a self-managed member's {@link Lifecycle} with networking and a thread. */
 final class SelfManagement implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(SelfManagement.class);
@@ -45,7 +44,7 @@ final class SelfManagement implements AutoCloseable {
     private final ServerConfig config;
     private final SelfManagedFlags flags;
     private final StoreBackups backups;
-    private final ManagedStartup startup;
+    private final Lifecycle lifecycle;
     private final Departure departure;
     private final CountDownLatch ended = new CountDownLatch(1);
     private final RemovalListener restart;
@@ -53,32 +52,27 @@ final class SelfManagement implements AutoCloseable {
     private final CountDownLatch serving = new CountDownLatch(1);
     private final CountDownLatch closed = new CountDownLatch(1);
     private @Nullable PeerSurveys surveys;
-    private volatile @Nullable Reconciler reconciler;
 
     /** @param restart ends the process so that its supervisor starts it again */
-    SelfManagement(MemberStarter starter, SelfManagedFlags flags, BackupWiring backup, RemovalListener restart)
-            throws StartException {
+    SelfManagement(MemberStarter starter, SelfManagedFlags flags, BackupWiring backup, RemovalListener restart) {
         this.starter = starter;
         this.config = starter.config();
         this.flags = flags;
         this.restart = restart;
         this.departure = new Departure(flags);
-        ServerHost host = starter.host();
-        this.backups =
-                new StoreBackups(starter.data().dir(), backup.store(), backup.changesEvery(), host, host.environment());
-        try {
-            this.startup = new ManagedStartup(host.startup(), departure, backups, host.environment());
-        } catch (IOException e) {
-            throw new StartException(ErrorText.of(e), e);
-        }
-        host.health().add(this::check);
+        this.lifecycle = starter.host().lifecycle();
+        this.backups = starter.host().backups(backup);
+        starter.host().health().add(this::check);
     }
 
-    /** Blocks until the member may start, and returns its startup plan. Serves probes and peers meanwhile. */
-    Startup.Plan awaitPlan() throws IOException, InterruptedException {
-        Startup.Plan plan = startup.next(null);
-        if (plan != null) {
-            return plan;
+    Mode mode() {
+        return new Mode.SelfManaged(departure, departure::running, departure::isExpected, backups, this::restart);
+    }
+
+    /** Serves probes and peers for as long as the member must wait, and returns the next need. */
+    Need await(Need need) throws IOException, InterruptedException {
+        if (!(need instanceof Need.Listen)) {
+            return need;
         }
         starter.warmUp().await();
         config.proxy().generateCertificates();
@@ -86,8 +80,7 @@ final class SelfManagement implements AutoCloseable {
         register(metrics);
         starter.copies().register(metrics);
         starter.host().health().register(metrics);
-        WaitingServer server = starter.host().health().waitingServer();
-        return server.runWithProbes(this::readiness, metrics, () -> server.await(startup));
+        return starter.host().health().waitingServer().runWithProbes(this::readiness, metrics, () -> need);
     }
 
     /** Returns the client that queries the other members. Created lazily, since a single member never needs it. */
@@ -98,33 +91,26 @@ final class SelfManagement implements AutoCloseable {
         return surveys;
     }
 
-    Started supervise(Started started) throws IOException {
-        Reconciler running;
-        try {
-            backups.onMemberStarted(
-                    BackupWiring.saved(started.member(), starter.data()),
-                    started.member().header().getRevision());
-            departure.running();
-            running = startup.started(started.member().membership(), this::restart);
-        } catch (IOException e) {
-            try {
-                started.member().close();
-            } catch (StorageException close) {
-                e.addSuppressed(close);
-            }
-            throw e;
-        }
-        reconciler = running;
-        register(started.metrics());
-        ProcessThreads.start("garboard-self-managed", () -> reconcile(running));
-        return started;
+    void onMemberStarted(RaftMember member) {
+        backups.onMemberStarted(
+                BackupWiring.saved(member, starter.data()), member.header().getRevision());
     }
 
-    private void reconcile(Reconciler running) {
+    /** Meets the running member's needs on a thread of their own. */
+    void supervise(MetricsRegistry metrics, Need first) {
+        register(metrics);
+        ProcessThreads.start("garboard-self-managed", () -> reconcile(first));
+    }
+
+    private void reconcile(Need first) {
         try {
-            do {
-                tick(running);
-            } while (!closed.await(Reconciler.TICK_MILLIS, TimeUnit.MILLISECONDS));
+            for (Need need = first; !(need instanceof Need.End); ) {
+                try {
+                    need = meet(need);
+                } catch (IOException | RuntimeException e) {
+                    need = lifecycle.retry(e);
+                }
+            }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } finally {
@@ -134,28 +120,25 @@ final class SelfManagement implements AutoCloseable {
         }
     }
 
-    private void tick(Reconciler running) throws InterruptedException {
-        try {
-            running.expectLeavers(departure.isExpected());
-            List<List<String>> targets = running.targets();
-            if (running.mayServe()) {
-                serving.countDown();
-            }
-            if (targets != null) {
-                Survey survey = targets.isEmpty()
-                        ? Survey.NONE
-                        : surveys().ask(targets, running.status().getClusterId(), List.of());
-                if (closed.getCount() > 0) {
-                    running.step(survey);
-                }
-            }
-        } catch (IOException | RuntimeException e) {
-            LOG.error("self-management failed, and will try again", e);
+    private Need meet(Need need) throws IOException, InterruptedException {
+        if (need instanceof Need.Serve serve) {
+            serving.countDown();
+            return serve.then().get();
+        } else if (need instanceof Need.AskPeers ask) {
+            Survey survey = ask.targets().isEmpty()
+                    ? Survey.NONE
+                    : surveys()
+                            .ask(ask.targets(), Objects.requireNonNull(status()).getClusterId(), List.of());
+            return closed.getCount() > 0 ? ask.then().with(survey) : new Need.End();
         }
+        Need.Pause pause = (Need.Pause) need;
+        return closed.await(pause.nanos(), TimeUnit.NANOSECONDS)
+                ? new Need.End()
+                : pause.then().get();
     }
 
     boolean mayBackUp() {
-        Reconciler running = reconciler;
+        Reconciler running = lifecycle.reconciler();
         return running != null && running.mayBackUp();
     }
 
@@ -175,26 +158,21 @@ final class SelfManagement implements AutoCloseable {
 
     @Nullable
     ManagedStatus status() {
-        Reconciler running = reconciler;
+        Reconciler running = lifecycle.reconciler();
         return running == null ? null : running.status();
-    }
-
-    private @Nullable Waiting waiting() {
-        Reconciler running = reconciler;
-        return running == null ? startup.waiting() : running.waiting();
     }
 
     private @Nullable Waiting ignoredSetting() {
         if (flags.hasEmptySetting()) {
             return new Waiting(Waiting.Reason.CONFIGURATION, "its values are empty").then(Action.CORRECT_SETTING);
         }
-        Reconciler running = reconciler;
+        Reconciler running = lifecycle.reconciler();
         return running == null ? null : running.ignoredSetting();
     }
 
     /** Returns why self-management considers the member not ready, or an empty string if it is ready. */
     String readiness() {
-        Waiting waiting = waiting();
+        Waiting waiting = lifecycle.waiting();
         if (waiting != null) {
             return waiting.text();
         }
@@ -202,15 +180,11 @@ final class SelfManagement implements AutoCloseable {
     }
 
     private void check(Consumer<Problem> found) {
-        Waiting waiting = waiting();
-        if (waiting != null) {
-            found.accept(waiting.problem());
-        }
         Waiting ignored = ignoredSetting();
         if (ignored != null) {
             found.accept(ignored.ignoredSetting());
         }
-        Optional.ofNullable(reconciler)
+        Optional.ofNullable(lifecycle.reconciler())
                 .ifPresent(running -> running.spentSettings().forEach(found));
         String error = departure.clusterFileError();
         if (!error.isEmpty()) {
@@ -227,7 +201,7 @@ final class SelfManagement implements AutoCloseable {
                 .register(metrics.meters());
         for (Waiting.Reason reason : Waiting.Reason.values()) {
             Gauge.builder("garboard_self_managed_waiting", () -> {
-                        Waiting waiting = waiting();
+                        Waiting waiting = lifecycle.waiting();
                         return waiting != null && waiting.reason() == reason ? 1 : 0;
                     })
                     .tag("reason", reason.label())
@@ -238,11 +212,7 @@ final class SelfManagement implements AutoCloseable {
     }
 
     void removed(String reason) {
-        try {
-            Reconciler.recordRemoval(starter.data().dir());
-        } catch (IOException e) {
-            LOG.warn("cannot record the removal, so the next start learns of it again: {}", e.toString());
-        }
+        Reconciler.recordRemoval(starter.data().dir());
         restart("the member is no longer part of its cluster, and will ask to rejoin");
     }
 

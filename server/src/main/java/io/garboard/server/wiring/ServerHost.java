@@ -1,7 +1,6 @@
 package io.garboard.server.wiring;
 
 import io.garboard.config.ErrorText;
-import io.garboard.core.backup.StoppedEtcd;
 import io.garboard.core.command.EncryptionState;
 import io.garboard.core.datadir.BackendOpener;
 import io.garboard.core.datadir.DataDir;
@@ -9,9 +8,10 @@ import io.garboard.core.peer.wire.StagedRestore;
 import io.garboard.encryption.member.RestoredEncryption;
 import io.garboard.lifecycle.restore.StoreBackups;
 import io.garboard.lifecycle.selfmanaged.Waiting;
-import io.garboard.lifecycle.startup.BackendConversion;
 import io.garboard.lifecycle.startup.DirState;
-import io.garboard.lifecycle.startup.EtcdImport;
+import io.garboard.lifecycle.startup.Lifecycle;
+import io.garboard.lifecycle.startup.Mode;
+import io.garboard.lifecycle.startup.Need;
 import io.garboard.lifecycle.startup.StartEnvironment;
 import io.garboard.lifecycle.startup.StartFlags;
 import io.garboard.lifecycle.startup.Startup;
@@ -23,22 +23,19 @@ import io.garboard.server.launch.ServerAssembly;
 import io.garboard.server.launch.StartException;
 import io.garboard.server.plugin.BackendCatalog;
 import io.garboard.spi.storage.StateMachineStorageProvider;
-import io.garboard.spi.storage.StorageException;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Path;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Gives {@link Startup} the server's flags, backends and files. Confined to the starting thread, except for the methods
+ * Gives the {@link Lifecycle} the server's flags, backends and files. Confined to the starting thread, except for the methods
  * of {@link StoreBackups.Host}, which a running member calls to stage a restore.
  */
 final class ServerHost implements Startup.Host, StoreBackups.Host {
@@ -50,10 +47,11 @@ final class ServerHost implements Startup.Host, StoreBackups.Host {
     private final BackendCatalog catalog;
     private final ConfiguredBackends backends;
     private final DataDir dir;
-    private final Startup startup;
+    private final Lifecycle lifecycle;
     private final HealthWiring health;
     private final StartEnvironment environment = StartEnvironment.system();
     private @Nullable DataDirectory data;
+    private Need.@Nullable Configure configure;
     private boolean checked;
 
     ServerHost(ServerConfig config, WarmUp warmUp) throws ConfigException {
@@ -64,19 +62,24 @@ final class ServerHost implements Startup.Host, StoreBackups.Host {
         this.backends = ConfiguredBackends.of(config, catalog);
         this.dir = DataDirectory.at(config.dataDir(), config.walDir());
         StartFlags flags = config.startFlags(catalog.find(config.backend()).name(), catalog.names());
-        this.startup = new Startup(dir, flags, config.core().cluster(), this);
+        this.lifecycle = new Lifecycle(dir, flags, config.core().cluster(), this, environment);
     }
 
     HealthWiring health() {
         return health;
     }
 
-    StartEnvironment environment() {
-        return environment;
+    Lifecycle lifecycle() {
+        return lifecycle;
     }
 
-    Startup startup() {
-        return startup;
+    StoreBackups backups(BackupWiring backup) {
+        return new StoreBackups(dir, backup.store(), backup.changesEvery(), this, environment);
+    }
+
+    /** Continues the lifecycle where {@link #prepare} has left it. */
+    Need start(Mode mode) throws IOException {
+        return Objects.requireNonNull(configure).then().with(mode);
     }
 
     StateMachineStorageProvider backend(String name) {
@@ -84,8 +87,15 @@ final class ServerHost implements Startup.Host, StoreBackups.Host {
     }
 
     ServerAssembly.Prepared prepare() throws StartException {
+        health.add(found ->
+                Optional.ofNullable(lifecycle.waiting()).map(Waiting::problem).ifPresent(found));
         try {
-            String backend = startup.prepare();
+            Need need = lifecycle.begin();
+            while (need instanceof Need.Probes probes) {
+                need = serve(probes);
+            }
+            configure = (Need.Configure) need;
+            String backend = configure.backend();
             backends.ignoredBy(backend)
                     .forEach(key -> LOG.warn(
                             "--backend-option {} has no effect on backend {}: it belongs to another backend",
@@ -134,32 +144,13 @@ final class ServerHost implements Startup.Host, StoreBackups.Host {
     }
 
     @Override
-    public void importEtcd() throws IOException {
-        EtcdImport.checkLayout(dir);
-        StoppedEtcd.lock(dir.root()).close();
-        AtomicReference<@Nullable EtcdImport> running = new AtomicReference<>();
-        health.add(found -> Optional.ofNullable(running.get())
-                .map(EtcdImport::waiting)
-                .map(Waiting::problem)
-                .ifPresent(found));
-        change(() -> activity(running.get()), () -> {
-            try (EtcdImport etcd = new EtcdImport(
-                    dir,
-                    config.core().name(),
-                    backends(config.backend()),
-                    bytes -> Preflight.checkQuota(config, bytes),
-                    environment)) {
-                running.set(etcd);
-                if (etcd.next(null) == null) {
-                    var unused = health.waitingServer().await(etcd);
-                }
-            }
-        });
+    public boolean mayImport() {
+        return true;
     }
 
-    private static String activity(@Nullable EtcdImport etcd) {
-        Waiting waiting = etcd == null ? null : etcd.waiting();
-        return waiting == null ? "importing etcd's data" : "waiting: " + waiting.text();
+    @Override
+    public void checkQuota(long inUseBytes) throws IOException {
+        Preflight.checkQuota(config, inUseBytes);
     }
 
     @Override
@@ -172,32 +163,9 @@ final class ServerHost implements Startup.Host, StoreBackups.Host {
         return SideRestore.run(Objects.requireNonNull(data), scratch, staging::run);
     }
 
-    @Override
-    public void convert(DataDir converted, String from, String to) throws IOException {
-        change(() -> "converting the backend", () -> {
-            LOG.info("converting the backend from {} to {}", from, to);
-            long began = System.nanoTime();
-            try {
-                BackendConversion.run(converted, backends(from), backends(to));
-            } catch (IOException | StorageException e) {
-                String text = "cannot convert the backend from " + from + " to " + to + ": " + e.getMessage();
-                LOG.warn("{}", text);
-                throw new IOException(
-                        text + ". No data is lost: fix this and restart, or go on with --backend " + from, e);
-            }
-            LOG.info(
-                    "converted the backend to {} in {} ms",
-                    to,
-                    TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began));
-        });
-    }
-
-    private interface Change {
-        void run() throws IOException;
-    }
-
     /** Checks the configuration, then runs an import or conversion. Prevents kubelet and systemd start timeouts. */
-    private void change(Supplier<String> activity, Change change) throws IOException {
+    private Need serve(Need.Probes probes) throws IOException {
+        Supplier<String> activity = probes.activity();
         try {
             warmUp.await();
         } catch (InterruptedException e) {
@@ -208,12 +176,10 @@ final class ServerHost implements Startup.Host, StoreBackups.Host {
         checked = true;
         health.activity(activity);
         try {
-            var unused = health.waitingServer().runWithProbes(activity, null, () -> {
-                change.run();
-                return true;
-            });
+            return health.waitingServer().runWithProbes(activity, null, probes.then());
         } finally {
             health.activity(() -> "");
+            lifecycle.unlockEtcd();
         }
     }
 }

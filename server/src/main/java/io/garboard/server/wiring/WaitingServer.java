@@ -10,7 +10,7 @@ import io.garboard.core.service.Caller;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.wal.WalIdentity;
 import io.garboard.health.ProblemList;
-import io.garboard.lifecycle.selfmanaged.Reconciler;
+import io.garboard.lifecycle.startup.Need;
 import io.garboard.lifecycle.startup.Waiter;
 import io.garboard.proxy.StartTimeoutExtension;
 import io.garboard.proxy.StartupProbes;
@@ -21,9 +21,9 @@ import io.garboard.proxy.peer.WaitingPeerListener;
 import io.garboard.server.config.ProxyFlags;
 import java.io.IOException;
 import java.io.InterruptedIOException;
-import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -52,36 +52,36 @@ final class WaitingServer implements AutoCloseable {
         this.problems = problems;
     }
 
-    interface Work<T> {
-        T run() throws IOException;
-    }
-
-    /** Runs {@code work} while serving the kubelet's probes and extending systemd's start timeout. */
+    /** Runs {@code work}, and any wait for peers that it begins, while serving the kubelet's probes and extending systemd's start timeout. */
     @SuppressWarnings("try") // the body does not use the resources
-    <T> T runWithProbes(Supplier<String> readiness, @Nullable MetricsScrape metrics, Work<T> work) throws IOException {
+    Need runWithProbes(Supplier<String> readiness, @Nullable MetricsScrape metrics, Need.Next work) throws IOException {
         try (StartTimeoutExtension systemd = new StartTimeoutExtension(System.getenv("NOTIFY_SOCKET"));
                 StartupProbes probes = new StartupProbes(flags.api(), readiness, metrics)) {
-            return work.run();
+            Need need = work.get();
+            return need instanceof Need.Listen listen ? await(listen) : need;
         }
     }
 
-    /** Polls the other members, and responds to their status requests, until {@code waiter} returns a result. */
-    <T> T await(Waiter<T> waiter) throws IOException {
+    /** Polls the other members, and responds to their status requests, until the lifecycle needs something else. */
+    private Need await(Need.Listen listen) throws IOException {
+        Waiter<?> waiter = listen.waiter();
         try (WaitingPeerListener listener =
                         new WaitingPeerListener(flags.peers(NO_MEMBER), waiter::status, waiter::contacted);
                 PeerSurveys surveys = new PeerSurveys(flags.peerTls())) {
-            waiter.contacted(List.of());
-            while (true) {
-                T result = waiter.next(
-                        waiter.status().getState() == ManagedStatus.State.ETCD
-                                ? surveys.askAboutImport(waiter.targets())
-                                : surveys.ask(waiter.targets(), 0, waiter.joinRequest()));
-                if (result != null) {
-                    return result;
+            Need need = listen.then().get();
+            while (need instanceof Need.AskPeers ask) {
+                need = ask.then()
+                        .with(
+                                waiter.status().getState() == ManagedStatus.State.ETCD
+                                        ? surveys.askAboutImport(ask.targets())
+                                        : surveys.ask(ask.targets(), 0, waiter.joinRequest()));
+                if (need instanceof Need.Pause pause) {
+                    TimeUnit.NANOSECONDS.sleep(pause.nanos());
+                    listener.reloadTls();
+                    need = pause.then().get();
                 }
-                Thread.sleep(Reconciler.TICK_MILLIS);
-                listener.reloadTls();
             }
+            return need;
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new InterruptedIOException("interrupted while waiting for the other members");

@@ -3,6 +3,7 @@ package io.garboard.server.architecture;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 
 import com.tngtech.archunit.base.DescribedPredicate;
+import com.tngtech.archunit.core.domain.JavaAccess;
 import com.tngtech.archunit.core.domain.JavaMethodCall;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
@@ -11,6 +12,9 @@ import io.garboard.core.datadir.Markers;
 import io.garboard.core.datadir.Swap;
 import io.garboard.core.wal.Disk;
 import io.garboard.core.wal.MarkerFiles;
+import io.garboard.lifecycle.selfmanaged.Reconciler;
+import io.garboard.lifecycle.startup.Startup;
+import io.garboard.lifecycle.startup.Waiter;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -25,6 +29,13 @@ class DataSafetyRules {
             "deletes or moves a file",
             call -> Stream.of(Disk.class, Files.class, File.class).anyMatch(call.getTargetOwner()::isAssignableTo)
                     && call.getName().matches("delete.*|move|rename.*"));
+
+    private static final DescribedPredicate<JavaAccess<?>> DRIVES_A_START = DescribedPredicate.describe(
+            "takes a step of a start, or reconciles",
+            access -> !access.getOriginOwner().equals(access.getTargetOwner())
+                    && Stream.of(Startup.class, Waiter.class, Reconciler.class)
+                            .anyMatch(access.getTargetOwner()::isAssignableTo)
+                    && access.getName().matches("<init>|prepare|next|open|targets|step|expectLeavers"));
 
     /** The WAL manages its own segments. The other exceptions handle only temporary files, logs and sockets. */
     @ArchTest
@@ -64,6 +75,14 @@ class DataSafetyRules {
             .callMethodWhere(DescribedPredicate.describe(
                     "can fail with an IOException",
                     call -> call.getTarget().getThrowsClause().containsType(IOException.class)));
+
+    /** A second loop would drift from the one that the simulation runs. */
+    @ArchTest
+    static final ArchRule onlyTheLifecycleDrivesAStart = noClasses()
+            .that()
+            .haveNameNotMatching(".*\\.startup\\.(Lifecycle|Startup|ManagedStartup|EtcdImport)")
+            .should()
+            .accessTargetWhere(DRIVES_A_START);
 
     @ArchTest
     static final ArchRule markersHaveOneOwner = noClasses()

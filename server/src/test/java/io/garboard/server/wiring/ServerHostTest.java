@@ -208,7 +208,10 @@ class ServerHostTest {
         create(files);
         DataDir dir = DataDirectory.at(directory.resolve("data"), null);
         Startup startup = new Startup(
-                dir, StartFlags.plain("lmdb", Set.of("lmdb")), config().core().cluster(), new Startup.Host() {
+                dir,
+                StartFlags.plain("lmdb", Set.of("lmdb")),
+                config().core().cluster(),
+                new Startup.Host() {
                     @Override
                     public BackendOpener backends(String backend) {
                         throw new AssertionError("no engine is opened");
@@ -218,7 +221,8 @@ class ServerHostTest {
                     public void lock() throws IOException {
                         dir.markers().set(Markers.Flag.LOCK, true);
                     }
-                });
+                },
+                () -> 0);
 
         if (repeated) {
             assertThatThrownBy(startup::prepare).hasMessageContaining("to import it");

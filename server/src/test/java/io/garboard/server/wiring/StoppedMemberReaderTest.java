@@ -223,7 +223,11 @@ class StoppedMemberReaderTest {
         identity = cluster.identity();
         DataDirectory.open(dir).close();
         Startup startup = new Startup(
-                dir, config.startFlags("lmdb", backends.catalog().names()), cluster.settings(), backends::backends);
+                dir,
+                config.startFlags("lmdb", backends.catalog().names()),
+                cluster.settings(),
+                backends::backends,
+                () -> 0);
         CompletableFuture<PutResponse> done = new CompletableFuture<>();
         try (RaftMember member = RaftMember.start(
                 config.core().member(identity, cluster.settings(), dir.wal()),

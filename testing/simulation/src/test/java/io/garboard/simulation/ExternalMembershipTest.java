@@ -144,7 +144,8 @@ class ExternalMembershipTest {
             members.forEach(machine -> decide(machine, true, setting, null));
             simulation.runFor(120 * SECOND);
             assertThat(members).map(machine -> machine.life).isEqualTo(lives);
-            assertThat(lives).allMatch(life -> life.serves() && life.reconciler.ignoredSetting() != null);
+            assertThat(lives)
+                    .allMatch(life -> life.serves() && life.reconciler().ignoredSetting() != null);
             members.forEach(machine -> decide(machine, false, setting, null));
         });
         assertThat(simulation.counts).containsEntry("restores by setting", 1);

@@ -18,6 +18,7 @@ import io.garboard.core.member.bootstrap.MemberStorage;
 import io.garboard.core.peer.wire.StagedRestore;
 import io.garboard.core.service.BackupService;
 import io.garboard.core.service.Member;
+import io.garboard.core.wal.WalIdentity;
 import io.garboard.health.BackupCheck;
 import io.garboard.health.Check;
 import io.garboard.health.MemberCheck;
@@ -32,18 +33,16 @@ import io.garboard.lifecycle.restore.StoreBackups;
 import io.garboard.lifecycle.selfmanaged.Reconciler;
 import io.garboard.lifecycle.selfmanaged.Waiting;
 import io.garboard.lifecycle.startup.Bootstrap;
-import io.garboard.lifecycle.startup.EtcdImport;
-import io.garboard.lifecycle.startup.ManagedStartup;
+import io.garboard.lifecycle.startup.Lifecycle;
+import io.garboard.lifecycle.startup.Mode;
 import io.garboard.lifecycle.startup.StartEnvironment;
 import io.garboard.lifecycle.startup.Startup;
-import io.garboard.lifecycle.startup.Step;
 import io.garboard.lifecycle.startup.TestHost;
 import io.garboard.server.config.Departure;
 import io.garboard.server.config.ServerConfig;
 import io.garboard.server.wiring.ClusterBootstrap;
 import io.garboard.spi.storage.StorageException;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -57,12 +56,6 @@ final class FlagsLife extends ManagedLife implements StoreBackups.Host {
 
     private static final long SECOND = ManagedWorld.SECOND;
 
-    /** Thrown where the server would block until the import is done. */
-    private static final class Importing extends IOException {
-
-        private static final long serialVersionUID = 1L;
-    }
-
     final ProblemList problems;
 
     /** Null without backups, and until the member runs. */
@@ -74,10 +67,7 @@ final class FlagsLife extends ManagedLife implements StoreBackups.Host {
     private final StartEnvironment environment;
     private final List<Check> checks = new ArrayList<>();
     private ServerConfig config;
-    private Startup startup;
-    private ManagedStartup managed;
     private StoreBackups backups;
-    private EtcdImport etcd;
 
     private boolean isReady;
     private boolean listensWhileWaiting;
@@ -94,92 +84,60 @@ final class FlagsLife extends ManagedLife implements StoreBackups.Host {
     }
 
     @Override
-    void boot() throws IOException {
+    Lifecycle boot() {
         config = setup.config();
         network.initialCluster = config.initialCluster().members().values().stream()
                 .flatMap(List::stream)
                 .collect(Collectors.toSet());
-        startup = new Startup(
-                machine.dir,
-                config.startFlags(TestHost.BACKEND, Set.of(TestHost.BACKEND)),
-                config.core().cluster(),
-                new Startup.Host() {
-                    @Override
-                    public BackendOpener backends(String backend) {
-                        return machine.site;
-                    }
-
-                    @Override
-                    public void lock() throws IOException {
-                        new TestHost(machine.dir, machine.site).lock();
-                    }
-
-                    @Override
-                    public void importEtcd() throws IOException {
-                        throw new Importing();
-                    }
-                });
         checks.add(new SplitCheck(() -> Optional.of("another cluster")
                 .filter(text -> simulation.schedule.nowNanos() - turnedAwayNanos < 5 * SECOND)));
         checks.add(found -> {
             Optional.ofNullable(waiting()).map(Waiting::problem).ifPresent(found);
-            Optional.ofNullable(reconciler)
+            Optional.ofNullable(reconciler())
                     .map(Reconciler::ignoredSetting)
                     .map(Waiting::ignoredSetting)
                     .ifPresent(found);
         });
-        checks.add(found -> Optional.ofNullable(reconciler)
+        checks.add(found -> Optional.ofNullable(reconciler())
                 .ifPresent(running -> running.spentSettings().forEach(found)));
         check();
-        prepare();
+        return new Lifecycle(
+                machine.dir,
+                config.startFlags(TestHost.BACKEND, Set.of(TestHost.BACKEND)),
+                config.core().cluster(),
+                new TestHost(machine.dir, machine.site, true),
+                environment);
     }
 
-    private void prepare() throws IOException {
-        try {
-            startup.prepare();
-        } catch (Importing e) {
-            etcd = new EtcdImport(machine.dir, machine.name, machine.site, bytes -> {}, environment);
-            await(etcd, step -> {
-                simulation.count(step instanceof Step.Join ? "joins of an import" : "imports");
-                etcd.close();
-                waiter = null;
-                prepare();
-            });
-            return;
+    @Override
+    Mode mode(boolean imported) throws IOException {
+        if (imported) {
+            simulation.count(machine.dir.has(Name.NEW_HISTORY) ? "imports" : "joins of an import");
         }
         if (config.selfManaged() == null) {
-            start(startup.next());
-            return;
+            return ClusterBootstrap.plainMode(config);
         }
         backups = new StoreBackups(machine.dir, setup.bucket, BackupDriver.CHANGES_EVERY, this, environment);
-        managed = new ManagedStartup(startup, new Departure(config.selfManaged()), backups, environment);
-        await(managed, this::start);
+        Departure departure = new Departure(config.selfManaged());
+        return new Mode.SelfManaged(
+                departure, departure::running, departure::isExpected, backups, reason -> exitReason = reason);
     }
 
-    private void start(Startup.Plan plan) throws IOException {
-        Bootstrap.Result result;
-        try {
-            MemberStorage storage = startup.open(plan);
-            result = ClusterBootstrap.of(config, plan, machine.dir, network.directory());
-            startMember(config.core().member(result.identity(), result.settings(), machine.dir.wal()), storage);
-        } catch (IOException | StorageException e) {
-            if (!startup.recovers(e)) {
-                throw e instanceof IOException io ? io : new IOException(e.getMessage(), e);
-            } else if (managed == null) {
-                start(startup.next());
-            } else {
-                await(managed, this::start);
-            }
-            return;
-        }
-        startup.started();
+    @Override
+    WalIdentity open(Startup.Plan plan, MemberStorage storage) throws IOException, StorageException {
+        Bootstrap.Result result = ClusterBootstrap.of(config, plan, machine.dir, network.directory());
+        startMember(config.core().member(result.identity(), result.settings(), machine.dir.wal()), storage);
+        return result.identity();
+    }
+
+    @Override
+    void started(Startup.Plan plan) throws IOException {
         machine.disk.cancelCrash();
-        machine.identity = result.identity();
         setup.failure = null;
-        simulation.started(setup, result.settings());
+        simulation.started(setup, plan.settings());
         SavedMember saved = new SavedMember(
                 blocking.port(BackupService.class, member.backup()),
-                result.identity().clusterId(),
+                machine.identity.clusterId(),
                 machine.dir.path(Name.NEW_HISTORY),
                 simulation.newDirectory());
         if (setup.bucket != null) {
@@ -188,15 +146,16 @@ final class FlagsLife extends ManagedLife implements StoreBackups.Host {
                     setup.bucket,
                     this::now,
                     machine.random::nextLong,
-                    () -> reconciler == null || reconciler.mayBackUp());
+                    () -> reconciler() == null || reconciler().mayBackUp());
             plan(SECOND, "backup", this::backUp);
-            checks.add(new BackupStoreCheck(
-                    writer.task, managed != null, () -> backupAges.writer().getBackupFull()));
+            checks.add(new BackupStoreCheck(writer.task, config.selfManaged() != null, () -> backupAges
+                    .writer()
+                    .getBackupFull()));
         }
         boolean outran = machine.dir.markers().keepsOutrunWal();
         checks.add(found -> new RecoveryCheck(
                         member,
-                        startup.flags(),
+                        lifecycle.flags(),
                         machine.urls,
                         urls -> false,
                         () -> outran && !machine.copies().isEmpty())
@@ -205,16 +164,14 @@ final class FlagsLife extends ManagedLife implements StoreBackups.Host {
         checks.addAll(List.of(new MemberCheck(machine.name, member, simulation.schedule::nowNanos), peers));
         backupAges = new BackupCheck(this::metric, peers::reports, BackupDriver.CHANGES_EVERY, this::now);
         checks.add(backupAges);
-        if (managed == null) {
-            Bootstrap.handleAddressChange(
-                    member.membership(), machine.urls, config.initialCluster().members());
-            plan(member.mayHaveLostDisk() ? ManagedStartup.QUIET_NANOS : 1, "ready", this::awaitReady);
-            runMember(null);
-        } else {
+        if (backups != null) {
             backups.onMemberStarted(saved, member.header().getRevision());
-            plan(1, "ready", this::awaitReady);
-            runMember(managed.started(member.membership(), reason -> exitReason = reason));
         }
+    }
+
+    @Override
+    void released() {
+        plan(1, "ready", this::awaitReady);
     }
 
     private Map<Map<String, String>, Double> metric(String name) {
@@ -298,7 +255,7 @@ final class FlagsLife extends ManagedLife implements StoreBackups.Host {
 
     @Override
     boolean serves() {
-        return isReady && (reconciler == null || reconciler.mayServe());
+        return isReady;
     }
 
     @Override
@@ -307,8 +264,8 @@ final class FlagsLife extends ManagedLife implements StoreBackups.Host {
     }
 
     @Override
-    void removed(String reason) throws IOException {
-        if (managed != null) {
+    void removed(String reason) {
+        if (config.selfManaged() != null) {
             super.removed(reason);
         } else {
             setup.failure = new Exclusion.ExcludedException(reason);
@@ -321,18 +278,6 @@ final class FlagsLife extends ManagedLife implements StoreBackups.Host {
     boolean isExplained(Throwable failure) {
         setup.failure = failure;
         return config.selfManaged() == null && failure instanceof IOException;
-    }
-
-    @Override
-    void end() {
-        super.end();
-        try {
-            if (etcd != null) {
-                etcd.close();
-            }
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
     }
 
     @Override

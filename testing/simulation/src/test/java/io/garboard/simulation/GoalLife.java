@@ -12,12 +12,13 @@ import io.garboard.core.storage.BufferLimits;
 import io.garboard.core.wal.WalIdentity;
 import io.garboard.core.watch.WatchConfig;
 import io.garboard.lifecycle.selfmanaged.ClusterGoal;
-import io.garboard.lifecycle.selfmanaged.Reconciler;
-import io.garboard.lifecycle.startup.ManagedStartup;
+import io.garboard.lifecycle.startup.Lifecycle;
+import io.garboard.lifecycle.startup.Mode;
 import io.garboard.lifecycle.startup.Startup;
 import io.garboard.lifecycle.startup.TestHost;
 import io.garboard.spi.storage.StorageException;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Supplier;
@@ -27,47 +28,58 @@ final class GoalLife extends ManagedLife {
 
     private final ManagedSimulation simulation;
     private final Supplier<ClusterGoal> goals;
-    private Startup local;
-    private ManagedStartup startup;
 
     GoalLife(ManagedSimulation simulation, ManagedMachine machine) {
         super(simulation, machine);
         this.simulation = simulation;
         ClusterGoal flags = machine.goal;
-        this.goals = simulation.followsFile ? () -> machine.goal : () -> flags;
+        this.goals = simulation.followsFile ? this::readGoal : () -> flags;
+    }
+
+    private ClusterGoal readGoal() {
+        if (machine.failsToReadItsGoal) {
+            throw new UncheckedIOException(new SimulatedDisk.Failure("the cluster file cannot be read"));
+        }
+        return machine.goal;
     }
 
     @Override
-    void boot() throws IOException {
-        local = new TestHost(machine.dir, machine.site)
-                .startup(ClusterSettings.bootstrap(List.of()), machine.name, machine.dropsDamagedRows, goals.get());
-        local.prepare();
-        startup = new ManagedStartup(local, goals, simulation.store.of(machine), startEnvironment());
-        await(startup, this::start);
+    Lifecycle boot() {
+        ClusterSettings rules = ClusterSettings.bootstrap(List.of());
+        return new Lifecycle(
+                machine.dir,
+                TestHost.flags(rules, machine.name, machine.dropsDamagedRows, goals.get()),
+                rules,
+                new TestHost(machine.dir, machine.site),
+                startEnvironment());
     }
 
-    private void start(Startup.Plan plan) throws IOException {
+    @Override
+    Mode mode(boolean imported) {
+        return new Mode.SelfManaged(
+                goals,
+                () -> {},
+                () -> machine.expectsLeavers,
+                simulation.store.of(machine),
+                reason -> exitReason = reason);
+    }
+
+    @Override
+    WalIdentity open(Startup.Plan plan, MemberStorage storage) throws IOException, StorageException {
         WalIdentity identity = plan.identity();
-        try {
-            MemberStorage storage = local.open(plan);
-            if (!plan.settings().initialMembers().isEmpty()) {
-                simulation.checks.founded(machine, identity.clusterId());
-            }
-            startMember(config(identity, plan.settings()), storage);
-        } catch (IOException | StorageException e) {
-            if (!local.recovers(e)) {
-                throw new Exit("cannot start: " + e, e);
-            }
-            await(startup, this::start);
-            return;
+        if (!plan.settings().initialMembers().isEmpty()) {
+            simulation.checks.founded(machine, identity.clusterId());
         }
+        startMember(config(identity, plan.settings()), storage);
         if (plan.settings().forceNew()) {
             simulation.checks.forced(machine, identity.clusterId());
         }
-        Reconciler running = startup.started(member.membership(), reason -> exitReason = reason);
-        machine.identity = identity;
+        return identity;
+    }
+
+    @Override
+    void started(Startup.Plan plan) {
         simulation.checks.started(machine, plan);
-        runMember(running);
     }
 
     @Override

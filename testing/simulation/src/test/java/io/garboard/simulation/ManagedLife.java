@@ -11,10 +11,15 @@ import io.garboard.core.node.FixedWalStarter;
 import io.garboard.core.node.NodeDriver;
 import io.garboard.core.peer.Survey;
 import io.garboard.core.peer.wire.ManagedStatus;
+import io.garboard.core.wal.WalIdentity;
 import io.garboard.core.wal.WalOptions;
 import io.garboard.lifecycle.selfmanaged.Reconciler;
 import io.garboard.lifecycle.selfmanaged.Waiting;
+import io.garboard.lifecycle.startup.Lifecycle;
+import io.garboard.lifecycle.startup.Mode;
+import io.garboard.lifecycle.startup.Need;
 import io.garboard.lifecycle.startup.StartEnvironment;
+import io.garboard.lifecycle.startup.Startup;
 import io.garboard.lifecycle.startup.Waiter;
 import io.garboard.spi.storage.StorageException;
 import java.io.IOException;
@@ -22,13 +27,12 @@ import java.io.UncheckedIOException;
 import java.time.Instant;
 import java.util.List;
 
-/** One process of a member, wired as the server wires it. */
+/** One process of a member. It meets the needs of its {@link Lifecycle} with simulated means. */
 abstract class ManagedLife implements SimulatedThreads.Planner {
 
     static final WalOptions WAL_OPTIONS = new WalOptions(4096, 4096, 4 << 10, true);
 
     private static final long MILLI = 1_000_000;
-    private static final long TICK = Reconciler.TICK_MILLIS * MILLI;
     private static final Instant START = Instant.parse("2026-01-01T00:00:00Z");
 
     interface Task {
@@ -46,7 +50,7 @@ abstract class ManagedLife implements SimulatedThreads.Planner {
     final ManagedMachine machine;
     final ManagedNetwork network;
     RaftMember member;
-    Reconciler reconciler;
+    Lifecycle lifecycle;
 
     /** What answers on the peer port while the member does not run. */
     Waiter<?> waiter;
@@ -55,6 +59,8 @@ abstract class ManagedLife implements SimulatedThreads.Planner {
     private NodeDriver node;
     boolean ended;
     boolean isRunning;
+    private boolean imports;
+    private boolean mayServe;
     private boolean loopsPlanned;
     String exitReason;
 
@@ -65,10 +71,25 @@ abstract class ManagedLife implements SimulatedThreads.Planner {
     }
 
     void begin() {
-        run("start", this::boot);
+        run("start", () -> {
+            lifecycle = boot();
+            advance(lifecycle::begin);
+        });
     }
 
-    abstract void boot() throws IOException;
+    abstract Lifecycle boot();
+
+    /** @param imported whether this process has imported etcd's data, or joined an import */
+    abstract Mode mode(boolean imported) throws IOException;
+
+    /** Calls {@link #startMember}, and returns the member's identity. */
+    abstract WalIdentity open(Startup.Plan plan, MemberStorage storage) throws IOException, StorageException;
+
+    /** The member runs, and does not serve yet. */
+    abstract void started(Startup.Plan plan) throws IOException;
+
+    /** The lifecycle lets the member serve. */
+    void released() {}
 
     /** Whether a fault of this run explains it. */
     abstract boolean isExplained(Throwable failure);
@@ -77,40 +98,83 @@ abstract class ManagedLife implements SimulatedThreads.Planner {
     void turnedAway() {}
 
     /** The member has learned that it must leave its cluster. */
-    void removed(String reason) throws IOException {
+    void removed(String reason) {
         Reconciler.recordRemoval(machine.dir);
         exitReason = reason;
     }
 
-    /** Takes what a waiter has returned. */
-    interface Then<T> {
-        void accept(T result) throws IOException;
+    /** Lets the lifecycle go on, and meets its next need. */
+    private void advance(Need.Next next) throws IOException {
+        Need need;
+        try {
+            need = next.get();
+        } catch (IOException | RuntimeException e) {
+            // The server retries after any failure. Here, one that no fault explains is a bug.
+            if (reconciler() == null || ended || e.getCause() instanceof SimulatedCrash || !isExplained(e)) {
+                throw e;
+            }
+            simulation.count("retries of a running member");
+            need = lifecycle.retry(e);
+        }
+        simulation.note(machine, waiting());
+        meet(need);
     }
 
-    /** As the server's waiting loop. */
-    <T> void await(Waiter<T> awaited, Then<T> then) throws IOException {
-        waiter = awaited;
-        proceed(awaited, awaited.next(null), then);
+    private void meet(Need need) throws IOException {
+        if (need instanceof Need.Probes probes) {
+            imports = true;
+            advance(probes.then());
+        } else if (need instanceof Need.Configure configure) {
+            waiter = null;
+            advance(() -> configure.then().with(mode(imports)));
+        } else if (need instanceof Need.Listen listen) {
+            waiter = listen.waiter();
+            advance(listen.then());
+        } else if (need instanceof Need.AskPeers ask) {
+            network.survey(
+                    ask.targets(),
+                    survey -> advance(() -> isRunning ? ask.then().with(survey) : step(ask, survey)));
+        } else if (need instanceof Need.Pause pause) {
+            plan(pause.nanos(), "pause", () -> advance(pause.then()));
+        } else if (need instanceof Need.Open open) {
+            open(open);
+        } else if (need instanceof Need.Serve serve) {
+            mayServe = true;
+            machine.hasServed |= reconciler() != null;
+            released();
+            advance(serve.then());
+        }
     }
 
-    private <T> void proceed(Waiter<T> awaited, T result, Then<T> then) throws IOException {
-        if (result != null) {
-            then.accept(result);
+    /** A step of a member that waits, in which it may crash. */
+    private Need step(Need.AskPeers ask, Survey survey) throws IOException {
+        simulation.beforeStep(machine);
+        Need next = ask.then().with(survey);
+        machine.noticeReplacement();
+        if (next instanceof Need.Pause) {
+            machine.disk.cancelCrash();
+        }
+        return next;
+    }
+
+    private void open(Need.Open open) throws IOException {
+        WalIdentity identity;
+        try {
+            identity = open(open.plan(), lifecycle.open(open.plan()));
+        } catch (IOException | StorageException e) {
+            Need next = open.failed().with(e);
+            if (next instanceof Need.End) {
+                throw e instanceof IOException io ? io : new IOException(e.getMessage(), e);
+            }
+            meet(next);
             return;
         }
-        plan(
-                TICK,
-                "wait",
-                () -> network.survey(awaited.targets(), survey -> {
-                    simulation.beforeStep(machine);
-                    T next = awaited.next(survey);
-                    machine.noticeReplacement();
-                    simulation.note(machine, awaited.waiting());
-                    if (next == null) {
-                        machine.disk.cancelCrash();
-                    }
-                    proceed(awaited, next, then);
-                }));
+        Need next = open.then().with(member.membership(), member.mayHaveLostDisk());
+        machine.identity = identity;
+        started(open.plan());
+        isRunning = true;
+        tickLoops();
+        meet(next);
     }
 
     void startMember(MemberConfig config, MemberStorage storage) throws IOException, StorageException {
@@ -118,16 +182,6 @@ abstract class ManagedLife implements SimulatedThreads.Planner {
                 config, environment(), storage, AutoCompaction.off(), MemberObservers.NONE, (reason, cause) -> {
                     throw new Exit(reason, cause);
                 });
-    }
-
-    /** @param running null unless the member is self-managed */
-    void runMember(Reconciler running) throws IOException {
-        reconciler = running;
-        isRunning = true;
-        tickLoops();
-        if (running != null) {
-            reconcile();
-        }
     }
 
     StartEnvironment startEnvironment() {
@@ -152,37 +206,22 @@ abstract class ManagedLife implements SimulatedThreads.Planner {
                         }),
                 () -> simulation.schedule.nowNanos() / MILLI,
                 network,
-                reason -> {
-                    try {
-                        removed(reason);
-                    } catch (IOException e) {
-                        throw new UncheckedIOException(e);
-                    }
-                },
+                this::removed,
                 CommandFormat.CURRENT);
     }
 
-    private void reconcile() throws IOException {
-        List<List<String>> targets = reconciler.targets();
-        machine.hasServed |= reconciler.mayServe();
-        simulation.note(machine, reconciler.waiting());
-        if (targets == null) {
-            plan(TICK, "reconcile", this::reconcile);
-            return;
-        }
-        network.survey(targets, survey -> {
-            reconciler.step(survey);
-            plan(TICK, "reconcile", this::reconcile);
-        });
+    /** Null unless a self-managed member runs. */
+    Reconciler reconciler() {
+        return lifecycle == null ? null : lifecycle.reconciler();
     }
 
     /** What its peer port answers; null while that is closed. */
     ManagedStatus status() {
-        return reconciler != null ? reconciler.status() : member == null && waiter != null ? waiter.status() : null;
+        return reconciler() != null ? reconciler().status() : member == null && waiter != null ? waiter.status() : null;
     }
 
     Waiting waiting() {
-        return reconciler != null ? reconciler.waiting() : waiter == null ? null : waiter.waiting();
+        return lifecycle == null ? null : lifecycle.waiting();
     }
 
     List<String> joinRequest() {
@@ -190,7 +229,7 @@ abstract class ManagedLife implements SimulatedThreads.Planner {
     }
 
     boolean serves() {
-        return reconciler != null && reconciler.mayServe();
+        return mayServe;
     }
 
     /** A running member has called. */
@@ -268,6 +307,13 @@ abstract class ManagedLife implements SimulatedThreads.Planner {
     void end() {
         ended = true;
         simulation.schedule.drop(this);
+        try {
+            if (lifecycle != null) {
+                lifecycle.unlockEtcd();
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     /** Takes a finished survey. */

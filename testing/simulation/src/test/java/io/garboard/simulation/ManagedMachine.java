@@ -38,6 +38,11 @@ final class ManagedMachine {
     /** Whether its disk has data, intact or not, on which it has served clients. */
     boolean hasServed;
 
+    /** Whether its {@code --leave-file} omits a member. */
+    boolean expectsLeavers;
+
+    boolean failsToReadItsGoal;
+
     /** Whether the operator has added {@code --drop-damaged-rows}. */
     boolean dropsDamagedRows;
 

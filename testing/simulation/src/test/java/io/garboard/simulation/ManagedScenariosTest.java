@@ -265,6 +265,35 @@ class ManagedScenariosTest {
         });
     }
 
+    /** A settled leader otherwise asks its peers once a minute, and the leaver's shutdown would last as long. */
+    @Test
+    void aLeaderThatExpectsLeaversRemovesOneWithinSeconds() {
+        onThreeMembers(true, () -> {
+            members.forEach(machine -> machine.expectsLeavers = true);
+            ManagedMachine leaver = members.get(2);
+            long id = leaver.identity.memberId();
+            simulation.size = 2;
+
+            simulation.configure(leaver, goal -> goal.withMembers(simulation.members(2)));
+            simulation.runFor(10 * SECOND);
+
+            assertThat(members.get(0).life.member.membership().isRemoved(id)).isTrue();
+            members.forEach(machine -> simulation.configure(machine, goal -> leaver.goal));
+        });
+    }
+
+    @Test
+    void membersKeepReconcilingAfterAFailure() {
+        onThreeMembers(true, () -> {
+            members.forEach(machine -> machine.failsToReadItsGoal = true);
+            simulation.runFor(5 * SECOND);
+            members.forEach(machine -> machine.failsToReadItsGoal = false);
+            assertThat(simulation.counts).containsKey("retries of a running member");
+
+            loseDisk(members.get(2));
+        });
+    }
+
     /** The handshake refuses a peer that has run before and has no history. */
     @Test
     void theHandshakeKnowsWhichPeersHaveRun() {

@@ -130,7 +130,7 @@ final class ManagedSimulation extends ManagedWorld {
     private List<ManagedLife> running() {
         return machines.stream()
                 .map(machine -> machine.life)
-                .filter(life -> life != null && life.reconciler != null)
+                .filter(life -> life != null && life.reconciler() != null)
                 .toList();
     }
 

@@ -9,6 +9,7 @@ import io.garboard.core.datadir.Name;
 import io.garboard.core.member.MemberDriver;
 import io.garboard.core.member.RaftMember;
 import io.garboard.core.member.bootstrap.MemberStorage;
+import io.garboard.core.member.state.ClusterSettings;
 import io.garboard.core.member.state.MemberConfig;
 import io.garboard.core.member.state.MemberEnvironment;
 import io.garboard.core.member.state.MemberObservers;
@@ -24,11 +25,16 @@ import io.garboard.core.raft.LeadershipMove;
 import io.garboard.core.raft.Message;
 import io.garboard.core.wal.WalOptions;
 import io.garboard.lifecycle.startup.Bootstrap;
+import io.garboard.lifecycle.startup.Lifecycle;
+import io.garboard.lifecycle.startup.Mode;
+import io.garboard.lifecycle.startup.Need;
+import io.garboard.lifecycle.startup.StartEnvironment;
 import io.garboard.lifecycle.startup.Startup;
 import io.garboard.lifecycle.startup.TestHost;
 import io.garboard.spi.storage.StorageException;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -98,12 +104,20 @@ final class MemberLife implements SimulatedThreads.Planner {
             simulation.transfers.carriedThrough++;
         }
         MemberSettings settings = simulation.memberSettings;
-        Startup startup = new TestHost(member.dir, member.site).startup(settings.rules(member.id), name, false, null);
-        startup.prepare();
+        ClusterSettings rules = settings.rules(member.id);
+        Lifecycle lifecycle = new Lifecycle(
+                member.dir,
+                TestHost.flags(rules, name, false, null),
+                rules,
+                new TestHost(member.dir, member.site),
+                new StartEnvironment(member.clock::nanos, () -> Instant.EPOCH, environment.random(), Runnable::run));
+        Need need = ((Need.Configure) lifecycle.begin()).then().with(Mode.Plain.WITHOUT_PEERS);
         while (true) {
-            Startup.Plan plan = startup.next();
+            Need.Open open = (Need.Open) need;
+            Startup.Plan plan = open.plan();
+            RaftMember started;
             try {
-                MemberStorage backends = startup.open(plan);
+                MemberStorage backends = lifecycle.open(plan);
                 Bootstrap.Result bootstrapped = Bootstrap.run(
                         plan.identity(),
                         plan.settings(),
@@ -111,13 +125,18 @@ final class MemberLife implements SimulatedThreads.Planner {
                         new Markers.Wal(member.disk, WAL),
                         peers.directory());
                 MemberConfig config = settings.of(bootstrapped.identity().memberId(), bootstrapped.settings());
-                return RaftMember.start(
+                started = RaftMember.start(
                         config, environment, backends, AutoCompaction.off(), MemberObservers.NONE, this::halt);
             } catch (IOException | StorageException e) {
-                if (!startup.recovers(e)) {
+                need = open.failed().with(e);
+                if (need instanceof Need.End) {
                     throw e;
                 }
+                continue;
             }
+            need = open.then().with(started.membership(), started.mayHaveLostDisk());
+            require(need instanceof Need.Serve, name + " does not serve, but needs " + need);
+            return started;
         }
     }
 

@@ -28,12 +28,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Runs the self-management of a running member: reports its status, and decides whether it may serve clients. The
- * caller alternates {@link #targets} and {@link #step} every {@link #TICK_MILLIS}. Confined to one thread, except where
- * noted.
+ * lifecycle alternates {@link #targets} and {@link #step}. Confined to one thread, except where noted.
  */
 public final class Reconciler {
-
-    public static final long TICK_MILLIS = 500;
 
     private static final Logger LOG = LoggerFactory.getLogger(Reconciler.class);
 
@@ -102,13 +99,17 @@ public final class Reconciler {
      * Marks a removed member's data as obsolete. The exception is a member that bootstrapped alone while another
      * cluster has its peer URL, because no cluster has replaced that member's data.
      */
-    public static void recordRemoval(DataDir dir) throws IOException {
-        if (dir.markers().wal().isClaimed()) {
-            // Forgets the member list. It has only this member, so a restore would not wait for the other members.
-            dir.markers().clearMembers();
-        } else if (dir.hasWal()) {
-            // Writes no marker if kubeadm reset has emptied the directory, since kubeadm join needs it empty.
-            dir.markers().set(Flag.OBSOLETE, true);
+    public static void recordRemoval(DataDir dir) {
+        try {
+            if (dir.markers().wal().isClaimed()) {
+                // Forgets the member list. It has only this member, so a restore would not wait for the other members.
+                dir.markers().clearMembers();
+            } else if (dir.hasWal()) {
+                // Writes no marker if kubeadm reset has emptied the directory, since kubeadm join needs it empty.
+                dir.markers().set(Flag.OBSOLETE, true);
+            }
+        } catch (IOException e) {
+            LOG.warn("cannot record the removal, so the next start learns of it again: {}", e.toString());
         }
     }
 

@@ -111,7 +111,7 @@ public final class Bootstrap {
      *
      * @param advertised the advertised peer URLs; empty if the flag has its default, which is not a real address
      */
-    public static void handleAddressChange(
+    static void handleAddressChange(
             MembershipControl member, List<String> advertised, Map<String, List<String>> initialCluster) {
         for (ClusterMember self : member.members()) {
             if (self.id() == member.status().memberId()

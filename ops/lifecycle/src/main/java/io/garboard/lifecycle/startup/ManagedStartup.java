@@ -37,16 +37,13 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Carries out the startup steps of a self-managed member. If the member fails to start with a plan and
- * {@link Startup#recovers} is true, the caller asks for the next plan. After a success it calls {@link #started}.
- */
-public final class ManagedStartup implements Waiter<Startup.Plan> {
+/** Carries out the startup steps of a self-managed member, for the {@link Lifecycle}. */
+final class ManagedStartup implements Waiter<Startup.Plan> {
 
     private static final Logger LOG = LoggerFactory.getLogger(ManagedStartup.class);
 
     /** After this long without contact from a peer, no peer is assumed to run. Running peers redial every second. */
-    public static final long QUIET_NANOS = TimeUnit.SECONDS.toNanos(3);
+    static final long QUIET_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(30);
 
@@ -80,8 +77,7 @@ public final class ManagedStartup implements Waiter<Startup.Plan> {
     private volatile long contactNanos;
     private volatile ManagedStatus status;
 
-    /** Creates the startup of a self-managed member. Call {@link Startup#prepare} first. */
-    public ManagedStartup(Startup startup, Supplier<ClusterGoal> goals, Backups backups, StartEnvironment environment)
+    ManagedStartup(Startup startup, Supplier<ClusterGoal> goals, Backups backups, StartEnvironment environment)
             throws IOException {
         this.startup = startup;
         this.dir = startup.dir();
@@ -386,12 +382,8 @@ public final class ManagedStartup implements Waiter<Startup.Plan> {
         return new WalIdentity(ClusterIdentity.clusterId(List.of(candidateId)), candidateId);
     }
 
-    /**
-     * Completes the startup. Call once the member runs, and before it reports that to its peers.
-     *
-     * @param restart ends the process so that its supervisor starts it again
-     */
-    public Reconciler started(MembershipControl member, Consumer<String> restart) throws IOException {
+    /** Completes the startup. Call once the member runs, and before it reports that to its peers. */
+    Reconciler started(MembershipControl member, Consumer<String> restart) throws IOException {
         keepNewData();
         callers.clear();
         preparation.cancel();

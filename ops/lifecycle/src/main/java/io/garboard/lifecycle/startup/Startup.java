@@ -18,14 +18,13 @@ import io.garboard.spi.storage.StorageException;
 import java.io.IOException;
 import java.util.HashSet;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Carries out the {@link StartPolicy}. The caller runs {@link #prepare} once, then starts the member with each plan that {@link
- * #next} returns, until that works. Confined to one thread.
- */
+/** Carries out the {@link StartPolicy}'s steps for the {@link Lifecycle}. Confined to one thread. */
 public final class Startup {
 
     private static final Logger LOG = LoggerFactory.getLogger(Startup.class);
@@ -37,14 +36,12 @@ public final class Startup {
         /** Creates the directories, and locks them for this process. */
         default void lock() throws IOException {}
 
-        /** Imports etcd's data. An implementation must finish with {@link Swap#commitImport}. */
-        default void importEtcd() throws IOException {
-            throw new IOException("the data directory was written by etcd: start garboard server on it to import it");
+        default boolean mayImport() {
+            return false;
         }
 
-        default void convert(DataDir dir, String from, String to) throws IOException, StorageException {
-            BackendConversion.run(dir, backends(from), backends(to));
-        }
+        /** See {@link EtcdImport.Quota}. */
+        default void checkQuota(long inUseBytes) throws IOException {}
     }
 
     /** The parameters of one attempt to start. {@code identity} is null if {@link Bootstrap} must determine it. */
@@ -57,6 +54,7 @@ public final class Startup {
     private final Swap swap;
     private final ClusterSettings baseSettings;
     private final Host host;
+    private final LongSupplier nanoClock;
 
     /** The kinds of repair already done. Each runs once per process, so that a failing disk causes no loop. */
     private final Set<Class<?>> repairs = new HashSet<>();
@@ -64,18 +62,20 @@ public final class Startup {
     private StartFlags flags;
     private @Nullable Finding finding;
     private boolean forced;
+    private boolean locked;
 
-    public Startup(DataDir dir, StartFlags flags, ClusterSettings baseSettings, Host host) {
+    public Startup(DataDir dir, StartFlags flags, ClusterSettings baseSettings, Host host, LongSupplier nanoClock) {
         this.dir = dir;
         this.swap = new Swap(dir);
         this.flags = flags;
         this.baseSettings = baseSettings;
         this.host = host;
+        this.nanoClock = nanoClock;
     }
 
-    /** Locks the directory, and imports or converts its data if needed. Returns the expected backend's name. */
-    public String prepare() throws IOException {
-        for (boolean locked = false; ; ) {
+    /** Locks the directory and makes it ready. Returns null if it is, or the import or conversion that must come first. */
+    public @Nullable Step prepare() throws IOException {
+        while (true) {
             StartPolicy policy = policy();
             Step step = policy.prepare();
             // The lock file marks a directory as Garboard's, so it must not be created in etcd's directory.
@@ -85,7 +85,11 @@ public final class Startup {
                 locked = true;
             } else if (step == null) {
                 trackForceFlag(policy);
-                return policy.backend(false);
+                return null;
+            } else if (step instanceof Step.Import
+                    ? host.mayImport()
+                    : step instanceof Step.Convert && !repairs.contains(step.getClass())) {
+                return step;
             } else {
                 run(step, policy);
             }
@@ -108,13 +112,13 @@ public final class Startup {
     }
 
     /** Marks {@code --force-new-cluster} as used, if set. Call after the member has started, before it serves. */
-    public void started() throws IOException {
+    void started() throws IOException {
         if (flags.forceNewCluster()) {
             dir.markers().wal().addForcedBy(policy().ownIds());
         }
     }
 
-    public StartFlags flags() {
+    StartFlags flags() {
         return flags;
     }
 
@@ -140,7 +144,7 @@ public final class Startup {
     }
 
     /** Whether to try another plan after a failed start: true if the data is at fault and is not being replaced. */
-    public boolean recovers(Throwable failure) throws IOException {
+    boolean recovers(Throwable failure) throws IOException {
         DirState state = DirState.inspect(dir);
         Finding found = Finding.of(failure, state, forced);
         if (found == null || state.incomplete()) {
@@ -170,7 +174,7 @@ public final class Startup {
         } else if (step instanceof Step.Finish finish) {
             swap.finish(finish.operation());
         } else if (step instanceof Step.Import) {
-            host.importEtcd();
+            throw new IOException("the data directory was written by etcd: start garboard server on it to import it");
         } else if (repairs.contains(step.getClass())) {
             finding =
                     new Finding(Finding.Kind.UNUSABLE, policy.findingText(), finding == null ? null : finding.cause());
@@ -182,7 +186,7 @@ public final class Startup {
     private void repair(Step step, StartPolicy policy) throws IOException {
         try {
             if (step instanceof Step.Convert convert) {
-                host.convert(dir, convert.from(), convert.to());
+                convert(convert.from(), convert.to());
             } else if (step instanceof Step.Salvage salvage) {
                 salvage(policy, salvage.drop());
             } else if (step instanceof Step.PutBack back) {
@@ -210,6 +214,22 @@ public final class Startup {
             // unusable.
             finding = step instanceof Step.Convert ? found : found.unusable();
         }
+    }
+
+    private void convert(String from, String to) throws IOException {
+        LOG.info("converting the backend from {} to {}", from, to);
+        long began = nanoClock.getAsLong();
+        try {
+            BackendConversion.run(dir, host.backends(from), host.backends(to));
+        } catch (IOException | StorageException e) {
+            String text = "cannot convert the backend from " + from + " to " + to + ": " + e.getMessage();
+            LOG.warn("{}", text);
+            throw new IOException(text + ". No data is lost: fix this and restart, or go on with --backend " + from, e);
+        }
+        LOG.info(
+                "converted the backend to {} in {} ms",
+                to,
+                TimeUnit.NANOSECONDS.toMillis(nanoClock.getAsLong() - began));
     }
 
     private void salvage(StartPolicy policy, boolean drop) throws IOException, StorageException {

@@ -7,11 +7,7 @@ import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A phase of a member's start that depends on its peers. The caller first tries {@link #next} without a survey. It then
- * repeatedly polls {@link #targets} and calls {@link #next}, while the peer listener serves {@link #status}. Confined
- * to one thread, except where noted.
- */
+/** A phase of a member's start that depends on its peers. Confined to one thread, except where noted. */
 public interface Waiter<T> {
 
     /**

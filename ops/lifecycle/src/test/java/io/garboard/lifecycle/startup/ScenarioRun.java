@@ -1,5 +1,6 @@
 package io.garboard.lifecycle.startup;
 
+import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
@@ -53,6 +54,8 @@ final class ScenarioRun extends AppenderBase<ILoggingEvent> implements Backups {
             StartPolicyTest.create(dir, file);
         }
         Logger log = (Logger) LoggerFactory.getLogger("io.garboard.lifecycle");
+        Level before = log.getLevel();
+        log.setLevel(Level.INFO);
         start();
         log.addAppender(this);
         try {
@@ -61,6 +64,7 @@ final class ScenarioRun extends AppenderBase<ILoggingEvent> implements Backups {
             lines.add((e instanceof Exclusion.ExcludedException ? "exits for good: " : "exits: ") + e.getMessage());
         } finally {
             log.detachAppender(this);
+            log.setLevel(before);
         }
         lines.add(("files: " + String.join(" ", files(dir.root()))).strip());
         return String.join("\n", lines) + "\n";
@@ -68,33 +72,42 @@ final class ScenarioRun extends AppenderBase<ILoggingEvent> implements Backups {
 
     private void run() throws IOException, StorageException {
         StartFlags flags = facts.flags();
-        Startup startup = new Startup(
+        Lifecycle lifecycle = new Lifecycle(
                 dir,
                 flags,
                 ClusterSettings.bootstrap(List.of()).withForceNew(flags.forceNewCluster()),
-                new TestHost(dir, new MemoryBackends().on(dir.disk())));
-        StartEnvironment environment =
-                new StartEnvironment(() -> nowNanos, () -> Instant.EPOCH, new Random(1), Runnable::run);
-        startup.prepare();
-        ManagedStartup managed =
-                flags.goal() == null ? null : new ManagedStartup(startup, facts::goal, this, environment);
+                new TestHost(dir, new MemoryBackends().on(dir.disk())),
+                new StartEnvironment(() -> nowNanos, () -> Instant.EPOCH, new Random(1), Runnable::run));
+        Need need = ((Need.Configure) lifecycle.begin())
+                .then()
+                .with(
+                        flags.goal() == null
+                                ? Mode.Plain.WITHOUT_PEERS
+                                : new Mode.SelfManaged(facts::goal, () -> {}, () -> false, this, reason -> {}));
+        Waiter<?> waiter = null;
         while (true) {
-            Startup.Plan plan = managed == null ? startup.next() : managed.next(null);
-            if (plan == null) {
-                managed.contacted(List.of());
-            }
-            while (plan == null && (plan = managed.next(ask(managed.targets(), managed))) == null) {
-                if (!pause(TimeUnit.MILLISECONDS.toNanos(500), managed)) {
+            if (need instanceof Need.Listen listen) {
+                waiter = listen.waiter();
+                need = listen.then().get();
+            } else if (need instanceof Need.AskPeers ask) {
+                need = ask.then().with(ask(ask.targets(), waiter));
+            } else if (need instanceof Need.Pause pause) {
+                if (!pause(pause.nanos(), waiter)) {
                     return;
                 }
-            }
-            try {
-                open(plan);
-                return;
-            } catch (IOException | StorageException e) {
-                if (!startup.recovers(e)) {
-                    throw e;
+                need = pause.then().get();
+            } else if (need instanceof Need.Open open) {
+                try {
+                    open(open.plan());
+                    return;
+                } catch (IOException | StorageException e) {
+                    need = open.failed().with(e);
+                    if (need instanceof Need.End) {
+                        throw e;
+                    }
                 }
+            } else {
+                throw new AssertionError(need);
             }
         }
     }

@@ -3,6 +3,8 @@ package io.garboard.lifecycle.startup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -18,15 +20,18 @@ class ScenarioTest {
     @ParameterizedTest
     @ValueSource(strings = {"plain", "repair", "self-managed", "external", "restore", "continue-from"})
     void aStartDoesWhatIsRecorded(String name) throws IOException {
-        Path file = Path.of(System.getProperty("basedir", "."), "src/test/resources/scenarios", name + ".txt");
-        List<String> recorded = List.of(Files.readString(file).split("(?<=\n)\n"));
+        String file = "/scenarios/" + name + ".txt";
+        List<String> recorded;
+        try (InputStream in = ScenarioTest.class.getResourceAsStream(file)) {
+            recorded = List.of(new String(in.readAllBytes(), StandardCharsets.UTF_8).split("(?<=\n)\n"));
+        }
         List<String> actual = new ArrayList<>();
         for (String scenario : recorded) {
             String facts = scenario.substring(0, scenario.indexOf(DIVIDER));
             actual.add(facts + DIVIDER + new ScenarioRun(new ScenarioFacts(facts)).transcript());
         }
         if (Boolean.getBoolean("record")) {
-            Files.writeString(file, String.join("\n", actual));
+            Files.writeString(Path.of("src/test/resources" + file), String.join("\n", actual));
             return;
         }
         for (int i = 0; i < recorded.size(); i++) {

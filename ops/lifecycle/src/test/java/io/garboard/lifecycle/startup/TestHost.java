@@ -13,9 +13,13 @@ import java.util.List;
 import java.util.Set;
 
 /** A process with one backend, which no other process competes with. */
-public record TestHost(DataDir dir, BackendOpener backends) implements Startup.Host {
+public record TestHost(DataDir dir, BackendOpener backends, boolean imports) implements Startup.Host {
 
     public static final String BACKEND = "memory";
+
+    public TestHost(DataDir dir, BackendOpener backends) {
+        this(dir, backends, false);
+    }
 
     /** Takes the steps of a start with no special flag. */
     public static MemberStorage open(DataDir dir, BackendOpener backends) throws IOException, StorageException {
@@ -25,14 +29,21 @@ public record TestHost(DataDir dir, BackendOpener backends) implements Startup.H
     }
 
     public Startup startup(ClusterSettings rules, String name, boolean dropDamagedRows, ClusterGoal goal) {
-        StartFlags flags =
-                new StartFlags(name, BACKEND, false, Set.of(BACKEND), false, rules.forceNew(), dropDamagedRows, goal);
-        return new Startup(dir, flags, rules, this);
+        return new Startup(dir, flags(rules, name, dropDamagedRows, goal), rules, this, () -> 0);
+    }
+
+    public static StartFlags flags(ClusterSettings rules, String name, boolean dropDamagedRows, ClusterGoal goal) {
+        return new StartFlags(name, BACKEND, false, Set.of(BACKEND), false, rules.forceNew(), dropDamagedRows, goal);
     }
 
     @Override
     public BackendOpener backends(String backend) {
         return backends;
+    }
+
+    @Override
+    public boolean mayImport() {
+        return imports;
     }
 
     @Override

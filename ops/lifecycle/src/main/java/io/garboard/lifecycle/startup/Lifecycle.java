@@ -1,0 +1,181 @@
+package io.garboard.lifecycle.startup;
+
+import io.garboard.core.backup.StoppedEtcd;
+import io.garboard.core.datadir.DataDir;
+import io.garboard.core.member.bootstrap.MemberStorage;
+import io.garboard.core.member.state.ClusterSettings;
+import io.garboard.lifecycle.selfmanaged.Reconciler;
+import io.garboard.lifecycle.selfmanaged.Waiting;
+import io.garboard.spi.storage.StorageException;
+import java.io.Closeable;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The loop that takes a member from an unopened directory to serving, and reconciles a self-managed one afterwards. It
+ * has no thread, clock or socket: it returns a {@link Need}, and goes on when the process has met it. Used by one
+ * thread at a time, except where noted.
+ */
+public final class Lifecycle {
+
+    private static final Logger LOG = LoggerFactory.getLogger(Lifecycle.class);
+    private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+    private final DataDir dir;
+    private final Startup startup;
+    private final Startup.Host host;
+    private final StartEnvironment environment;
+    private Closeable etcdLock = () -> {};
+    private Need.Next tick = Need.End::new;
+    private boolean serves;
+    private volatile @Nullable Waiter<?> waiter;
+    private volatile @Nullable Reconciler reconciler;
+
+    public Lifecycle(
+            DataDir dir, StartFlags flags, ClusterSettings settings, Startup.Host host, StartEnvironment environment) {
+        this.dir = dir;
+        this.startup = new Startup(dir, flags, settings, host, environment.nanoClock());
+        this.host = host;
+        this.environment = environment;
+    }
+
+    /** Makes the directory ready, and returns the first need. */
+    public Need begin() throws IOException {
+        Step step = startup.prepare();
+        if (step instanceof Step.Import) {
+            EtcdImport.checkLayout(dir);
+            StoppedEtcd.lock(dir.root()).close();
+            return new Need.Probes(this::importActivity, this::importEtcd);
+        } else if (step instanceof Step.Convert) {
+            return new Need.Probes(() -> "converting the backend", () -> {
+                startup.run(step, startup.policy());
+                return begin();
+            });
+        }
+        return new Need.Configure(startup.policy().backend(false), this::start);
+    }
+
+    private String importActivity() {
+        Waiting waiting = waiting();
+        return waiting == null ? "importing etcd's data" : "waiting: " + waiting.text();
+    }
+
+    private Need importEtcd() throws IOException {
+        EtcdImport etcd =
+                new EtcdImport(dir, flags().name(), host.backends(flags().backend()), host::checkQuota, environment);
+        etcdLock = etcd;
+        return await(etcd, imported -> {
+            unlockEtcd();
+            return begin();
+        });
+    }
+
+    private Need start(Mode mode) throws IOException {
+        return mode instanceof Mode.SelfManaged managed
+                ? start(managed, new ManagedStartup(startup, managed.goals(), managed.backups(), environment))
+                : startPlain((Mode.Plain) mode);
+    }
+
+    private Need startPlain(Mode.Plain mode) throws IOException {
+        return attempt(startup.next(), () -> startPlain(mode), (member, mayHaveLostDisk) -> {
+            startup.started();
+            Bootstrap.handleAddressChange(member, mode.advertisedUrls(), mode.initialCluster());
+            Need serve = new Need.Serve(Need.End::new);
+            if (mode.authenticatesPeers() && mayHaveLostDisk) {
+                // Its former cluster must get the chance to contact it before it serves clients and probes.
+                LOG.info("this member is empty and alone: listening for running members before serving");
+                return new Need.Pause(ManagedStartup.QUIET_NANOS, () -> serve);
+            }
+            return serve;
+        });
+    }
+
+    private Need start(Mode.SelfManaged mode, ManagedStartup managed) throws IOException {
+        Need.Started started = (member, mayHaveLostDisk) -> {
+            mode.running().run();
+            Reconciler running = managed.started(member, mode.restart());
+            reconciler = running;
+            tick = () -> reconcile(mode, running);
+            // The first tick reads the backup store, so the process may want to move to another thread first.
+            return new Need.Pause(0, tick);
+        };
+        return await(managed, plan -> attempt(plan, () -> start(mode, managed), started));
+    }
+
+    private Need attempt(Startup.Plan plan, Need.Next again, Need.Started started) {
+        return new Need.Open(plan, started, failure -> startup.recovers(failure) ? again.get() : new Need.End());
+    }
+
+    /** Opens the peer port only if the first try needs the peers, which an ordinary restart does not. */
+    private <T> Need await(Waiter<T> awaited, Need.Answer<T> then) throws IOException {
+        waiter = awaited;
+        T result = awaited.next(null);
+        if (result != null) {
+            return then.with(result);
+        }
+        return new Need.Listen(awaited, () -> {
+            awaited.contacted(List.of());
+            return ask(awaited, then);
+        });
+    }
+
+    private <T> Need ask(Waiter<T> awaited, Need.Answer<T> then) {
+        return new Need.AskPeers(awaited.targets(), survey -> {
+            T result = awaited.next(survey);
+            return result == null ? new Need.Pause(TICK_NANOS, () -> ask(awaited, then)) : then.with(result);
+        });
+    }
+
+    private Need reconcile(Mode.SelfManaged mode, Reconciler running) throws IOException {
+        running.expectLeavers(mode.expectsLeavers().getAsBoolean());
+        List<List<String>> targets = running.targets();
+        Need pause = new Need.Pause(TICK_NANOS, tick);
+        Need next = targets == null
+                ? pause
+                : new Need.AskPeers(targets, survey -> {
+                    running.step(survey);
+                    return pause;
+                });
+        if (serves || !running.mayServe()) {
+            return next;
+        }
+        serves = true;
+        return new Need.Serve(() -> next);
+    }
+
+    /** Returns the next need after any failure while a self-managed member runs. No such failure ends the process. */
+    public Need retry(Exception failure) {
+        LOG.error("self-management failed, and will try again", failure);
+        return new Need.Pause(TICK_NANOS, tick);
+    }
+
+    public MemberStorage open(Startup.Plan plan) throws IOException, StorageException {
+        return startup.open(plan);
+    }
+
+    public StartFlags flags() {
+        return startup.flags();
+    }
+
+    /** Returns what the member is waiting for, or null. Thread-safe. */
+    public @Nullable Waiting waiting() {
+        Reconciler running = reconciler;
+        Waiter<?> awaited = waiter;
+        return running != null ? running.waiting() : awaited == null ? null : awaited.waiting();
+    }
+
+    /** Returns null until a self-managed member runs. Thread-safe. */
+    public @Nullable Reconciler reconciler() {
+        return reconciler;
+    }
+
+    /** Releases etcd's data, if an import has locked it. The process calls this if it gives up during the import. */
+    public void unlockEtcd() throws IOException {
+        etcdLock.close();
+        etcdLock = () -> {};
+    }
+}
