@@ -84,8 +84,7 @@ record ClusterPolicy(
         if (external != null) {
             return external;
         }
-        Waiting obstacle = leaders.isEmpty() ? obstacleToBootstrap() : joining(leaders.get(0));
-        return obstacle == null ? bootstrapOrRestore() : Wait.toJoin(obstacle);
+        return leaders.isEmpty() ? withoutLeader() : Wait.toJoin(joining(leaders.get(0)));
     }
 
     private Waiting joining(ManagedStatus leader) {
@@ -106,21 +105,21 @@ record ClusterPolicy(
                         + (leader.getWaiting().isEmpty() ? "" : ": " + leader.getWaiting()));
     }
 
-    private @Nullable Waiting obstacleToBootstrap() {
+    private Step withoutLeader() {
         List<ManagedStatus> survivors = peers().where(Survey::hasUsableData);
         if (!survivors.isEmpty()) {
-            return Waiting.noQuorum(
+            return Wait.toJoin(Waiting.noQuorum(
                     "of the members that respond, " + names(survivors)
                             + " have data, and none is a self-managed leader",
                     own,
                     goal,
-                    peers());
+                    peers()));
         }
         for (ManagedMember other : goal.except(own.getName())) {
             if (peers().of(other) == null) {
-                return new Waiting(
+                return Wait.toJoin(new Waiting(
                                 Reason.NO_ANSWER, peers().noResponseReason(other) + ", and may have the cluster's data")
-                        .withUnreachableAdvice(peers(), Action.DELIST, other.getName());
+                        .withUnreachableAdvice(peers(), Action.DELIST, other.getName()));
             }
         }
         List<ManagedStatus> unusable = peers().where(peer -> peer.getState() != State.EMPTY);
@@ -129,22 +128,28 @@ record ClusterPolicy(
                 && setting.isDisposable()
                 && !setting.decision().isRecordedBy(own)
                 && unusable.stream().noneMatch(peer -> setting.decision().isRecordedBy(peer))) {
-            return obstacleToCreatingCluster();
+            return createCluster();
         }
         List<ManagedStatus> importing = peers().where(peer -> peer.getState() == State.ETCD);
         if (!importing.isEmpty()) {
-            return new Waiting(Reason.JOINING, names(importing) + " have etcd's data, and have not imported it yet");
+            return Wait.toJoin(
+                    new Waiting(Reason.JOINING, names(importing) + " have etcd's data, and have not imported it yet"));
         }
         if (own.getState() != State.EMPTY || !unusable.isEmpty()) {
-            return new Waiting(
-                            Reason.UNUSABLE_DATA,
-                            (unusable.isEmpty()
-                                            ? "this member's data is unusable (" + finding + ")"
-                                            : "the data of " + names(unusable) + " is unusable")
-                                    + ", and no cluster can replace it")
-                    .withRestoreAdvice(outside.backups().get());
+            Waiting waiting = new Waiting(
+                    Reason.UNUSABLE_DATA,
+                    (unusable.isEmpty()
+                                    ? "this member's data is unusable (" + finding + ")"
+                                    : "the data of " + names(unusable) + " is unusable")
+                            + ", and no cluster can replace it");
+            return outside.byBackups(listing -> Wait.toJoin(waiting.withRestoreAdvice(listing)));
         }
-        return obstacleToCreatingCluster();
+        return createCluster();
+    }
+
+    private Step createCluster() {
+        Waiting obstacle = obstacleToCreatingCluster();
+        return obstacle == null ? outside.byBackups(this::bootstrapOrRestore) : Wait.toJoin(obstacle);
     }
 
     /** Returns why this member may not bootstrap or restore, or null. Call once all other members have responded. */
@@ -169,8 +174,7 @@ record ClusterPolicy(
                 : new Waiting(Reason.FORMING, "listening for running members").then(Action.LIST_OR_STOP_CALLER);
     }
 
-    private Step bootstrapOrRestore() {
-        Backups.Listing listing = outside.backups().get();
+    private Step bootstrapOrRestore(Backups.Listing listing) {
         Waiting elsewhere = listing.lineages() == Backups.Lineages.UNKNOWN ? null : backupsElsewhere(listing);
         if (elsewhere != null) {
             return Wait.toJoin(elsewhere);
@@ -235,7 +239,10 @@ record ClusterPolicy(
                     : withoutData();
         }
         if (informed.isEmpty()) {
-            Backups.Listing listing = outside.backups().get();
+            Backups.Listing listing = outside.backups();
+            if (listing == null) {
+                return new Step.ListBackups();
+            }
             // A member that can serve starts, and checks the restore while running, so a bad one causes no outage.
             boolean mayServe = own.getState() == State.STOPPED
                     && mayRun

@@ -63,7 +63,7 @@ record ExternalPolicy(ManagedStatus own, String finding, boolean hasVoters, Clus
             return Step.Wait.hold(Waiting.noQuorum(
                     Survey.names(survivors) + " have data, and none is a self-managed leader", own, goal, peers));
         } else if (own.getState() != ManagedStatus.State.EMPTY) {
-            return Step.Wait.hold(unusable());
+            return outside.byBackups(backups -> Step.Wait.hold(unusable(backups)));
         } else if (outside.wasMember()
                 || !goal.mayBootstrap()
                 || goal.continueFrom() != null
@@ -76,8 +76,7 @@ record ExternalPolicy(ManagedStatus own, String finding, boolean hasVoters, Clus
         } else if (!outside.quiet()) {
             return Step.Wait.hold(new Waiting(Reason.FORMING, "listening for running members"));
         }
-        Backups.Listing backups = outside.backups().get();
-        return switch (backups.lineages()) {
+        return outside.byBackups(backups -> switch (backups.lineages()) {
             case NONE -> new Step.BootstrapCluster();
             case UNKNOWN -> Step.Wait.hold(ClusterPolicy.unreadable(backups));
             case ONE, SEVERAL, IN_USE ->
@@ -86,12 +85,11 @@ record ExternalPolicy(ManagedStatus own, String finding, boolean hasVoters, Clus
                         .then(Action.ASK_ANY_OTHERS)
                         .then(Action.LIST_ALL, Action.initialClusterOf(List.of(own)))
                         .then(Action.START_OVER));
-        };
+        });
     }
 
-    private Waiting unusable() {
+    private Waiting unusable(Backups.Listing backups) {
         Survey peers = outside.survey();
-        Backups.Listing backups = outside.backups().get();
         String cause = "this member cannot use its data (" + finding + ")";
         if (!hasVoters && peers.responses().isEmpty() && peers.errors().isEmpty()) {
             return new Waiting(Reason.UNUSABLE_DATA, cause).withRestoreAdvice(backups);

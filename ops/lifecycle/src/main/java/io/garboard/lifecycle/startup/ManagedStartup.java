@@ -184,12 +184,15 @@ final class ManagedStartup implements Waiter<Startup.Plan> {
                             candidateId,
                             isQuiet(),
                             callers.areRecorded(),
-                            this::listBackups,
+                            null,
                             preparation.isPrepared(),
                             obstacle);
             StartPolicy policy = startup.policy();
             ManagedStatus own = own(policy);
             Step step = policy.decide(peers);
+            if (step instanceof Step.ListBackups) {
+                step = policy.decide(Objects.requireNonNull(peers).with(listBackups()));
+            }
             if (step instanceof Step.AskPeers) {
                 status = own;
                 return null;

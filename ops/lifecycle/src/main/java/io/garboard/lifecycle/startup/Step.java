@@ -39,6 +39,9 @@ public sealed interface Step {
     /** Polls the other members, because the decision depends on their status. */
     record AskPeers() implements Step {}
 
+    /** Lists the backup store, because the decision depends on its contents. */
+    record ListBackups() implements Step {}
+
     record BootstrapCluster() implements Step {}
 
     record Restore(ClusterGoal.@Nullable Restore setting) implements Step {}

@@ -197,7 +197,7 @@ class ClusterPolicyTest {
                 CANDIDATE,
                 true,
                 false,
-                () -> new Backups.Listing(Backups.Lineages.NONE, "", Set.of(), ""),
+                new Backups.Listing(Backups.Lineages.NONE, "", Set.of(), ""),
                 false,
                 null);
         ClusterGoal goal = new ClusterGoal(WANTED, true, true, null, null);
@@ -217,7 +217,7 @@ class ClusterPolicyTest {
             Backups.Lineages store) {
         Backups.Listing listing =
                 new Backups.Listing(store, "", Set.of(), store == Backups.Lineages.NONE ? "no files" : "");
-        Peers peers = new Peers(new Survey(answers, Map.of()), CANDIDATE, quiet, false, () -> listing, prepared, null);
+        Peers peers = new Peers(new Survey(answers, Map.of()), CANDIDATE, quiet, false, listing, prepared, null);
         Step step = new ClusterPolicy(own, "", true, false, goal, peers).decide();
         return step instanceof Step.Wait wait
                 ? wait.waiting().reason().name()
@@ -231,7 +231,7 @@ class ClusterPolicyTest {
                         WANTED.get(1).getPeerUrlsList(), status(1, "ETCD"),
                         WANTED.get(2).getPeerUrlsList(), status(2, "ETCD")),
                 Map.of());
-        Peers peers = new Peers(survey, CANDIDATE, true, false, () -> Backups.Listing.EMPTY, false, null);
+        Peers peers = new Peers(survey, CANDIDATE, true, false, Backups.Listing.EMPTY, false, null);
         ClusterGoal goal = new ClusterGoal(WANTED, true, true, null, null);
 
         Step step = new ClusterPolicy(status(0, "EMPTY"), "", true, false, goal, peers).decide();

@@ -51,13 +51,7 @@ class ExternalPolicyTest {
         ClusterGoal goal = new ClusterGoal(List.of(SELF), !given.equals("existing"), true, null, null, external);
         Survey survey = found.equals("nobody") ? Survey.NONE : new Survey(Map.of(OTHER, peer.build()), Map.of());
         Peers outside = new Peers(
-                survey,
-                99,
-                true,
-                given.equals("called"),
-                () -> new Backups.Listing(store, "", Set.of(), ""),
-                false,
-                null);
+                survey, 99, true, given.equals("called"), new Backups.Listing(store, "", Set.of(), ""), false, null);
         ManagedStatus own = ManagedStatus.newBuilder()
                 .setName("m1")
                 .setState(ManagedStatus.State.EMPTY)
