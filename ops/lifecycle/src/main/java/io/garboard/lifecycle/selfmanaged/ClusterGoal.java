@@ -180,6 +180,10 @@ public record ClusterGoal(
         return restore != null && restore.isPending(decisions);
     }
 
+    public @Nullable ContinueFrom pendingContinueFrom(Collection<String> decisions) {
+        return continueFrom == null || continueFrom.decision().isIn(decisions) ? null : continueFrom;
+    }
+
     public boolean hasPendingSetting(Collection<String> decisions) {
         return !pending(decisions).isEmpty();
     }

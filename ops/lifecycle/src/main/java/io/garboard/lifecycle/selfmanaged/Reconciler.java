@@ -270,7 +270,8 @@ public final class Reconciler {
         if (node.isLeader()) {
             dismissContinueFrom();
         }
-        seekingLeader = pendingContinueFrom() != null || now - leaderCheckedNanos >= LEADERLESS_NANOS;
+        seekingLeader =
+                goal.pendingContinueFrom(settings.decisions()) != null || now - leaderCheckedNanos >= LEADERLESS_NANOS;
         if (!seekingLeader) {
             return leader.targets(
                     goal, !goal.listsAll() && wasForced(goal) ? known.others() : List.of(), expectsLeavers);
@@ -287,7 +288,7 @@ public final class Reconciler {
         if (!reconciling || isOverruled(peers)) {
             return;
         }
-        ClusterGoal.ContinueFrom continueFrom = pendingContinueFrom();
+        ClusterGoal.ContinueFrom continueFrom = goal.pendingContinueFrom(settings.decisions());
         if (!seekingLeader) {
             leader.step(status(), goal, peers);
         } else if (member.status().isLeader() || !peers.where(this::isOwnLeader).isEmpty()) {
@@ -353,14 +354,9 @@ public final class Reconciler {
         return other == null && forming ? formingWait() : other;
     }
 
-    private ClusterGoal.@Nullable ContinueFrom pendingContinueFrom() {
-        ClusterGoal.ContinueFrom setting = goal.continueFrom();
-        return setting == null || setting.decision().isIn(settings.decisions()) ? null : setting;
-    }
-
     /** Records a pending {@code continue-from} as done. Otherwise it would take effect at the next brief outage. */
     private void dismissContinueFrom() throws IOException {
-        ClusterGoal.ContinueFrom setting = pendingContinueFrom();
+        ClusterGoal.ContinueFrom setting = goal.pendingContinueFrom(settings.decisions());
         if (setting != null) {
             LOG.warn("continue-from {} is ignored for good: the cluster has a leader", setting.id());
             settings.record(setting.decision());

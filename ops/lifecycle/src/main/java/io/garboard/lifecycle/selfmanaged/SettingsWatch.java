@@ -155,17 +155,18 @@ public final class SettingsWatch {
     private void validate(ClusterGoal.Restore restore) throws IOException {
         Backups.Listing listing = backups.list(restore);
         retryNanos = nanoClock.getAsLong() + RETRY_NANOS;
-        if (listing.lineages() == Backups.Lineages.UNKNOWN) {
+        // The peers are left out, since they are asked only after the store. See mustStop.
+        RestoreVerdict verdict = RestoreVerdict.of(restore, 0, Survey.NONE, listing);
+        possible = verdict == RestoreVerdict.POSSIBLE;
+        if (verdict == RestoreVerdict.STORE_UNREADABLE) {
             report(waits(restore, "the backup store cannot be read: " + listing.detail())
                     .then(Action.FIX_STORE));
-        } else if (listing.restoreIds().contains(restore.id())) {
+        } else if (verdict == RestoreVerdict.DONE_IN_STORE) {
             retryNanos = nanoClock.getAsLong() + SPENT_RETRY_NANOS;
             report(spent("restore " + restore.id() + " was carried out before, on other data"));
-        } else if (!listing.impossible().isEmpty()) {
+        } else if (verdict == RestoreVerdict.IMPOSSIBLE) {
             reject(dir, restore, listing.impossible());
             decisions = dir.markers().decisions();
-        } else {
-            possible = true;
         }
     }
 
@@ -176,15 +177,12 @@ public final class SettingsWatch {
             return false;
         }
         lastSurvey = peers;
-        List<ManagedStatus> informed = peers.where(peer -> restore.decision().isRecordedBy(peer));
-        if (informed.stream().anyMatch(peer -> peer.getClusterId() == own.getClusterId())) {
-            record(restore.decision());
+        RestoreVerdict verdict = RestoreVerdict.of(restore, own.getClusterId(), peers, null);
+        if (verdict == RestoreVerdict.DONE_HERE || verdict == RestoreVerdict.REJECTED_BY_PEER) {
+            record(verdict == RestoreVerdict.DONE_HERE ? restore.decision() : restore.rejection());
             return false;
-        } else if (!informed.isEmpty()) {
+        } else if (verdict == RestoreVerdict.DONE_BY_PEER) {
             return true;
-        } else if (!peers.where(peer -> restore.rejection().isRecordedBy(peer)).isEmpty()) {
-            record(restore.rejection());
-            return false;
         } else if (!own.getLeader() && hasQuorumStopped(restore, goal, peers)) {
             return beginSwitch();
         } else if (!preparation.isPrepared()) {

@@ -1,6 +1,7 @@
 package io.garboard.lifecycle.startup;
 
 import static io.garboard.core.peer.Survey.names;
+import static java.util.Objects.requireNonNull;
 
 import io.garboard.core.peer.Survey;
 import io.garboard.core.peer.wire.ManagedMember;
@@ -11,6 +12,7 @@ import io.garboard.lifecycle.selfmanaged.Action;
 import io.garboard.lifecycle.selfmanaged.Backups;
 import io.garboard.lifecycle.selfmanaged.ClusterGoal;
 import io.garboard.lifecycle.selfmanaged.RestorePreparation;
+import io.garboard.lifecycle.selfmanaged.RestoreVerdict;
 import io.garboard.lifecycle.selfmanaged.Waiting;
 import io.garboard.lifecycle.selfmanaged.Waiting.Reason;
 import io.garboard.lifecycle.startup.Step.BootstrapCluster;
@@ -59,11 +61,8 @@ record ClusterPolicy(
         if (own.getState() != State.STOPPED) {
             return withoutData();
         }
-        ClusterGoal.ContinueFrom continueFrom = goal.continueFrom();
-        if (continueFrom != null && !continueFrom.decision().isRecordedBy(own)) {
-            return continueFrom(continueFrom);
-        }
-        return new Start();
+        ClusterGoal.ContinueFrom continueFrom = goal.pendingContinueFrom(own.getDecisionsList());
+        return continueFrom == null ? new Start() : continueFrom(continueFrom);
     }
 
     private Step withoutData() {
@@ -123,10 +122,9 @@ record ClusterPolicy(
             }
         }
         List<ManagedStatus> unusable = peers().where(peer -> peer.getState() != State.EMPTY);
-        ClusterGoal.ContinueFrom setting = goal.continueFrom();
+        ClusterGoal.ContinueFrom setting = goal.pendingContinueFrom(own.getDecisionsList());
         if (setting != null
                 && setting.isDisposable()
-                && !setting.decision().isRecordedBy(own)
                 && unusable.stream().noneMatch(peer -> setting.decision().isRecordedBy(peer))) {
             return createCluster();
         }
@@ -230,44 +228,36 @@ record ClusterPolicy(
 
     /** Decides the step for a pending restore setting. This member's data predates the setting, or it has none. */
     private Step restore(ClusterGoal.Restore setting) {
-        List<ManagedStatus> informed = peers().where(peer -> setting.decision().isRecordedBy(peer));
-        List<ManagedStatus> rejecting =
-                peers().where(peer -> setting.rejection().isRecordedBy(peer));
-        if (informed.isEmpty() && !rejecting.isEmpty()) {
-            return own.getState() == State.STOPPED
-                    ? new Reject(setting, names(rejecting) + " rejected it")
-                    : withoutData();
-        }
-        if (informed.isEmpty()) {
-            Backups.Listing listing = outside.backups();
-            if (listing == null) {
-                return new Step.ListBackups();
-            }
-            // A member that can serve starts, and checks the restore while running, so a bad one causes no outage.
-            boolean mayServe = own.getState() == State.STOPPED
-                    && mayRun
-                    && goal.pending(own.getDecisionsList()).equals(List.of(setting.decision()))
-                    && !outside.prepared();
-            if (listing.lineages() == Backups.Lineages.UNKNOWN) {
-                return mayServe ? new Start() : Wait.hold(unreadable(listing));
-            }
-            if (!listing.restoreIds().contains(setting.id())) {
-                return beginRestore(setting, listing, mayServe);
-            }
-        }
-        return followRestore(setting, informed);
+        Backups.Listing listing = outside.backups();
+        boolean hasData = own.getState() == State.STOPPED;
+        // A member that can serve starts, and checks the restore while running, so a bad one causes no outage.
+        boolean mayServe = hasData
+                && mayRun
+                && goal.pending(own.getDecisionsList()).equals(List.of(setting.decision()))
+                && !outside.prepared();
+        return switch (RestoreVerdict.of(setting, own.getClusterId(), peers(), listing)) {
+            case DONE_HERE -> hasData ? new NoteDecision(setting.decision()) : withoutData();
+            case DONE_BY_PEER, DONE_IN_STORE -> hasData ? followRestore(setting) : withoutData();
+            case REJECTED_BY_PEER ->
+                hasData
+                        ? new Reject(setting, names(peers().where(setting.rejection()::isRecordedBy)) + " rejected it")
+                        : withoutData();
+            case STORE_NOT_LISTED -> new Step.ListBackups();
+            case STORE_UNREADABLE -> mayServe ? new Start() : Wait.hold(unreadable(requireNonNull(listing)));
+            case IMPOSSIBLE -> rejectRestore(setting, requireNonNull(listing).impossible());
+            case POSSIBLE -> beginRestore(setting, requireNonNull(listing), mayServe);
+        };
+    }
+
+    private Step rejectRestore(ClusterGoal.Restore setting, String reason) {
+        Waiting impossible = new Waiting(Reason.RESTORE, "restore " + setting.id() + " is impossible: " + reason);
+        return own.getState() == State.STOPPED
+                ? new Reject(setting, reason)
+                : Wait.hold(impossible.then(Action.CORRECT_SETTING));
     }
 
     /** Decides the step for a restore that no member has carried out yet. */
     private Step beginRestore(ClusterGoal.Restore setting, Backups.Listing listing, boolean mayServe) {
-        if (!listing.impossible().isEmpty()) {
-            return own.getState() == State.STOPPED
-                    ? new Reject(setting, listing.impossible())
-                    : Wait.hold(new Waiting(
-                                    Reason.RESTORE,
-                                    "restore " + setting.id() + " is impossible: " + listing.impossible())
-                            .then(Action.CORRECT_SETTING));
-        }
         if (!goal.listsAll()) {
             return Wait.hold(new Waiting(
                             Reason.RESTORE,
@@ -285,14 +275,8 @@ record ClusterPolicy(
     }
 
     /** Decides the step for a restore that was carried out without this member. */
-    private Step followRestore(ClusterGoal.Restore setting, List<ManagedStatus> informed) {
-        if (own.getState() != State.STOPPED) {
-            return withoutData();
-        }
-        if (informed.stream().anyMatch(peer -> peer.getClusterId() == own.getClusterId())) {
-            return new NoteDecision(setting.decision());
-        }
-        return informed.stream().anyMatch(ManagedStatus::getLeader)
+    private Step followRestore(ClusterGoal.Restore setting) {
+        return peers().where(setting.decision()::isRecordedBy).stream().anyMatch(ManagedStatus::getLeader)
                 ? new Obsolete()
                 : Wait.hold(new Waiting(
                                 Reason.RESTORE,

@@ -81,8 +81,8 @@ public record StartPolicy(DirState state, @Nullable Finding finding, StartFlags 
      * chooses the cluster to keep, by naming one of its members in {@code continue-from}.
      */
     private Step chooseCluster(ClusterGoal goal, Survey peers) {
-        ClusterGoal.ContinueFrom setting = goal.continueFrom();
-        String chosen = setting == null || setting.decision().isIn(state.decisions()) ? "" : setting.member();
+        ClusterGoal.ContinueFrom setting = goal.pendingContinueFrom(state.decisions());
+        String chosen = setting == null ? "" : setting.member();
         List<ManagedStatus> leaders = peers.where(ManagedStatus::getLeader);
         if (chosen.equals(flags.name())) {
             // This member is alone in its cluster, so there is no need to wait for other members to stop.
