@@ -80,6 +80,9 @@ final class OperatorSimulation extends ManagedWorld {
 
     boolean crashesInSteps;
 
+    /** Unless negative, there is one machine. It crashes once, after so many disk operations of a restore's step. */
+    int restoreCrashesAfter = -1;
+
     /** Whether the machines begin with etcd's data. */
     boolean imports;
 
@@ -210,7 +213,9 @@ final class OperatorSimulation extends ManagedWorld {
     void run(Mistake... mistakes) {
         try {
             imports |= mistakes[0] == Mistake.ETCDS_FILES_RETURN;
-            install(mistakes[0].size(random), mistakes[0] == Mistake.NETWORK_CLOSED_FROM_THE_START);
+            install(
+                    restoreCrashesAfter >= 0 ? 1 : mistakes[0].size(random),
+                    mistakes[0] == Mistake.NETWORK_CLOSED_FROM_THE_START);
             for (int round = 0; round < mistakes.length; round++) {
                 make(mistakes[round]);
                 int sparesBefore = spares.size();
@@ -366,7 +371,11 @@ final class OperatorSimulation extends ManagedWorld {
 
     @Override
     void beforeStep(ManagedMachine machine) {
-        if (crashesInSteps && random.nextInt(4) == 0) {
+        if (restoreCrashesAfter >= 0) {
+            if (setups.get(0).get("restore") != null && !counts.containsKey("crashes in startup")) {
+                machine.disk.crashAfter(restoreCrashesAfter);
+            }
+        } else if (crashesInSteps && random.nextInt(4) == 0) {
             machine.disk.crashWithin(70);
         }
     }

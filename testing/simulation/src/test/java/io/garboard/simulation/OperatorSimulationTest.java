@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.garboard.simulation.Setup.Kind;
 import java.util.List;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -39,6 +40,36 @@ class OperatorSimulationTest {
                 : List.of(kinds.get(mistake.name().length() % kinds.size()))) {
             check(mistake, kind, 1);
         }
+    }
+
+    /** The commit and the start after it take some two thousand operations. {@code -Dthorough} crashes after each. */
+    @Test
+    void aRestoreSurvivesACrashAfterAnyDiskOperation() {
+        // With some seeds, the only machine does not get the setting.
+        int seed = IntStream.range(1, 20)
+                .filter(each -> crashesInRestore(each, 0))
+                .findFirst()
+                .orElseThrow();
+
+        int operations = 1;
+        while (crashesInRestore(seed, operations)) {
+            operations += Boolean.getBoolean("thorough") ? 1 : 1 + operations / 10;
+        }
+
+        assertThat(operations).isGreaterThan(30);
+    }
+
+    private static boolean crashesInRestore(int seed, int operations) {
+        OperatorSimulation simulation = new OperatorSimulation(seed, null, Kind.SELF_MANAGED);
+        simulation.restoreCrashesAfter = operations;
+        simulation.run(Mistake.RESTORE_ON_SOME_NODES);
+        boolean crashed = simulation.counts.containsKey("crashes in startup");
+        if (crashed) {
+            assertThat(simulation.histories.clusters())
+                    .as("the old and the restored cluster, after a crash at %d", operations)
+                    .isEqualTo(2);
+        }
+        return crashed;
     }
 
     @Test

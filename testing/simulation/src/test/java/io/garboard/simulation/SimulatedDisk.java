@@ -88,7 +88,11 @@ final class SimulatedDisk implements Disk {
 
     /** The machine stops with one of the next operations. */
     void crashWithin(int operations) {
-        operationsToCrash = random.nextInt(operations);
+        crashAfter(random.nextInt(operations));
+    }
+
+    void crashAfter(int operations) {
+        operationsToCrash = operations;
     }
 
     void cancelCrash() {
