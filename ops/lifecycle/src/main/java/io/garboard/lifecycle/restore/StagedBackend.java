@@ -2,21 +2,26 @@ package io.garboard.lifecycle.restore;
 
 import io.garboard.backup.ChainReader;
 import io.garboard.backup.RestorePlan;
+import io.garboard.backup.RestoreRecord;
 import io.garboard.core.backup.LineageStore;
 import io.garboard.core.backup.Workspace;
+import io.garboard.core.cluster.ClusterMember;
 import io.garboard.core.datadir.BackendOpener;
 import io.garboard.core.datadir.DataDir;
+import io.garboard.core.datadir.Markers;
 import io.garboard.core.datadir.Name;
 import io.garboard.core.datadir.Swap;
 import io.garboard.core.member.bootstrap.LogBootstrap;
 import io.garboard.core.member.bootstrap.WalBinding;
 import io.garboard.core.peer.wire.StagedRestore;
+import io.garboard.core.wal.WalIdentity;
 import io.garboard.lifecycle.selfmanaged.Backups;
 import io.garboard.lifecycle.startup.StartEnvironment;
 import io.garboard.spi.backup.BackupStore;
 import io.garboard.spi.storage.StateMachineStorage;
 import io.garboard.spi.storage.StorageException;
 import java.io.IOException;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -108,8 +113,13 @@ final class StagedBackend {
         }
     }
 
-    /** Replaces the member's backend with the staged one. {@code reset} runs after every row has been reread. */
-    void commit(Backups.Reset reset) throws IOException {
+    /**
+     * Replaces the member's data with the staged backend and a new WAL. The present data is untouched until every row
+     * has been reread and the store has the restore's record. From {@code reset} on, the new data counts as incomplete:
+     * after a crash the next start erases it, and restores again.
+     */
+    void commit(String restoreId, Backups.Reset reset, WalIdentity identity, ClusterMember initialMember)
+            throws IOException {
         // Clearing the marker first ensures that the staged backend is rebuilt after any failure below.
         dir.markers().clearStaged();
         if (!dir.isUsed(Name.RESTORED)) {
@@ -119,6 +129,7 @@ final class StagedBackend {
             // The old cluster may have written more backups since this backend was staged.
             LineageStore.addReplaced(backend, plan.replacedTimelines());
             LogBootstrap.initializeRestored(backend);
+            new RestoreRecord(revision(), restoreId).writeTo(store);
             reset.run();
             WalBinding.create(backend, dir.markers().wal(), environment.random());
             backend.sync();
@@ -126,5 +137,7 @@ final class StagedBackend {
             throw new IOException(e.getMessage(), e);
         }
         new Swap(dir).commitBackend(dir.path(Name.RESTORED));
+        LogBootstrap.create(environment.wal(dir), dir.wal(), identity, List.of(initialMember), List.of());
+        dir.markers().set(Markers.Flag.NEW_HISTORY, true);
     }
 }

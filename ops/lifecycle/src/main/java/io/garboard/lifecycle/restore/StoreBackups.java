@@ -18,9 +18,7 @@ import io.garboard.core.cluster.ClusterMember;
 import io.garboard.core.command.EncryptionState;
 import io.garboard.core.datadir.BackendOpener;
 import io.garboard.core.datadir.DataDir;
-import io.garboard.core.datadir.Markers;
 import io.garboard.core.datadir.Name;
-import io.garboard.core.member.bootstrap.LogBootstrap;
 import io.garboard.core.peer.wire.StagedRestore;
 import io.garboard.core.peer.wire.StoredBackups;
 import io.garboard.core.wal.WalIdentity;
@@ -249,12 +247,7 @@ public final class StoreBackups implements Backups {
         if (!staged.exists()) {
             var unused = staged.build(new Workspace(dir.path(Name.RESTORE)));
         }
-        staged.commit(() -> {
-            new RestoreRecord(staged.revision(), setting == null ? "" : setting.id()).writeTo(store());
-            reset.run();
-        });
-        LogBootstrap.create(environment.wal(dir), dir.wal(), identity, List.of(initialMember), List.of());
-        dir.markers().set(Markers.Flag.NEW_HISTORY, true);
+        staged.commit(setting == null ? "" : setting.id(), reset, identity, initialMember);
         LOG.info("restored: the cluster starts at revision {}, with all history compacted", staged.revision());
     }
 
