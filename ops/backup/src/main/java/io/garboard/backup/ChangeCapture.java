@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.garboard.backup.ChangeSpool.Position;
 import io.garboard.backup.ChangeSpool.QueuedFile;
 import io.garboard.core.backup.Workspace.NoSpaceException;
+import io.garboard.core.datadir.DiskReserve;
 import java.io.FilterOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -21,7 +22,6 @@ import java.util.concurrent.atomic.AtomicLong;
 final class ChangeCapture {
 
     private static final long SMALL_FILE_BYTES = 1 << 20;
-    private static final long FREE_BYTES_MIN = 32L << 20;
 
     private final SavedMember member;
     private final ChangeSpool spool;
@@ -112,7 +112,7 @@ final class ChangeCapture {
         @Override
         public void write(byte[] bytes, int offset, int length) throws IOException {
             count += length;
-            if (count > SMALL_FILE_BYTES && spool.freeBytes() < FREE_BYTES_MIN) {
+            if (count > SMALL_FILE_BYTES && spool.freeBytes() < DiskReserve.CHANGE_FILE.bytes()) {
                 throw new NoSpaceException("their file would fill the volume of " + spool.directory(), null);
             }
             out.write(bytes, offset, length);

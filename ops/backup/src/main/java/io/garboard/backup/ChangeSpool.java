@@ -1,6 +1,7 @@
 package io.garboard.backup;
 
 import com.google.protobuf.ByteString;
+import io.garboard.core.datadir.DiskReserve;
 import io.garboard.core.service.SnapshotInfo;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -28,12 +29,6 @@ final class ChangeSpool {
 
     static final long NO_POSITION = -1;
     static final long NO_TIMELINE = -2;
-
-    /** The free space that waiting files leave to the member: a WAL segment, and a commit of the backend. */
-    private static final long RESERVE_BYTES = 80L << 20;
-
-    /** The reserve while uploads fail, when the files may wait for long. It has room for a second WAL segment. */
-    private static final long FAILING_RESERVE_BYTES = 192L << 20;
 
     /** Waiting files that take less than this fraction of the free space stay, since deleting them would not help. */
     private static final int NEGLIGIBLE_SHARE = 16;
@@ -161,7 +156,8 @@ final class ChangeSpool {
             return;
         }
         long free = freeBytes();
-        if (free < (isFailing ? FAILING_RESERVE_BYTES : RESERVE_BYTES) && waitingBytes > free / NEGLIGIBLE_SHARE) {
+        if (free < (isFailing ? DiskReserve.STUCK_CHANGES.bytes() : DiskReserve.WAITING_CHANGES.bytes())
+                && waitingBytes > free / NEGLIGIBLE_SHARE) {
             discardAfterGap("they wait for the store, and only " + (free >> 20) + " MiB are free in " + directory);
         }
     }

@@ -29,9 +29,6 @@ public record Swap(DataDir dir) {
     private static final Logger LOG = LoggerFactory.getLogger(Swap.class);
     private static final int COPY_BYTES = 1 << 16;
 
-    /** The disk space that a copy of the WAL must leave free, for the next WAL segment. */
-    private static final long SPARE_BYTES = 64L << 20;
-
     /** An operation that a crash has interrupted. */
     public enum Interrupted {
         IMPORT,
@@ -213,7 +210,7 @@ public record Swap(DataDir dir) {
         List<String> files = dir.walFiles().stream()
                 .filter(name -> !name.equals(Name.WAL_LOCK.text()))
                 .toList();
-        long neededBytes = SPARE_BYTES;
+        long neededBytes = DiskReserve.COPY.bytes();
         for (String name : files) {
             try (DiskFile file = dir.disk().openReadOnly(dir.wal().resolve(name))) {
                 neededBytes += file.size();

@@ -2,6 +2,7 @@ package io.garboard.server.wiring;
 
 import io.garboard.config.ErrorText;
 import io.garboard.core.datadir.DataDir;
+import io.garboard.core.datadir.DiskReserve;
 import io.garboard.core.datadir.KeptCopy;
 import io.garboard.core.datadir.Name;
 import io.garboard.core.datadir.Swap;
@@ -35,9 +36,6 @@ import java.util.stream.Stream;
  */
 public record KeptCopyContent(Instant lastWritten, long revision, String unknown) {
 
-    /** Disk space to leave free for a member that runs on the same volume. */
-    private static final long RESERVE_BYTES = 256L << 20;
-
     public static KeptCopyContent of(KeptCopy copy, ConfiguredBackends backends) throws IOException {
         Instant written = Instant.EPOCH;
         for (Path file : files(copy.dir().path(copy.hasBackend() ? Name.STORAGE : Name.WAL))) {
@@ -66,9 +64,9 @@ public record KeptCopyContent(Instant lastWritten, long revision, String unknown
         String backend = backends.catalog().find(state.backend()).name();
         Path storage = dir.path(Name.STORAGE);
         long sizeBytes = KeptCopiesMonitor.sizeBytes(List.of(storage));
-        if (dir.disk().usableBytes(storage) < sizeBytes + RESERVE_BYTES) {
-            throw new IOException(
-                    "reading it needs " + ((sizeBytes + RESERVE_BYTES) >> 20) + " MiB of free disk space");
+        if (dir.disk().usableBytes(storage) < sizeBytes + DiskReserve.KEPT_COPY.bytes()) {
+            throw new IOException("reading it needs " + ((sizeBytes + DiskReserve.KEPT_COPY.bytes()) >> 20)
+                    + " MiB of free disk space");
         }
         Path duplicate = dir.path(Name.BACKUP);
         new Swap(dir).discard(duplicate);

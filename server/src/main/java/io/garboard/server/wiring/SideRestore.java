@@ -1,6 +1,7 @@
 package io.garboard.server.wiring;
 
 import io.garboard.core.backup.Workspace;
+import io.garboard.core.datadir.DiskReserve;
 import io.garboard.core.datadir.Name;
 import io.garboard.server.launch.DataDirectory;
 import io.garboard.spi.storage.StorageException;
@@ -10,9 +11,6 @@ import java.util.List;
 
 /** Limits the memory and disk that a restore uses beside a running member: a restore test or a staged restore. */
 final class SideRestore {
-
-    /** Disk space to leave free for the running member's WAL: two segments. */
-    private static final long WAL_BYTES = 128L << 20;
 
     private SideRestore() {}
 
@@ -29,7 +27,7 @@ final class SideRestore {
         long sizeBytes = KeptCopiesMonitor.sizeBytes(List.of(data.dir().path(Name.STORAGE)));
         ScratchPages pages = new ScratchPages(scratch, TestRestoration.SPACE_FACTOR * sizeBytes);
         try (pages) {
-            return task.run(new Workspace(scratch, WAL_BYTES + sizeBytes / 2));
+            return task.run(new Workspace(scratch, DiskReserve.RESTORE.bytes() + sizeBytes / 2));
         } catch (StorageException e) {
             throw new IOException(e.getMessage(), e);
         }

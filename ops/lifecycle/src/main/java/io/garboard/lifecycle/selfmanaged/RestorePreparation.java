@@ -2,6 +2,7 @@ package io.garboard.lifecycle.selfmanaged;
 
 import io.garboard.config.ErrorText;
 import io.garboard.core.datadir.DataDir;
+import io.garboard.core.datadir.DiskReserve;
 import io.garboard.core.datadir.Name;
 import io.garboard.core.datadir.Swap;
 import io.garboard.core.peer.Survey;
@@ -20,9 +21,6 @@ import org.jspecify.annotations.Nullable;
  * checks that it has the keys and the disk space for it. Confined to one thread, except where noted.
  */
 public final class RestorePreparation {
-
-    /** Disk space for the new WAL: the active segment and a preallocated one. The old WAL is not freed. */
-    private static final long WAL_BYTES = 128L << 20;
 
     private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(30);
     /** The minimum pause after a failed attempt, as a multiple of its duration. It caps retries at 20% of the time. */
@@ -151,8 +149,8 @@ public final class RestorePreparation {
         long transferBytes = !isStagingMember
                 ? SnapshotSpace.toReceive(sizeBytes)
                 : goal.members().size() > 1 ? SnapshotSpace.toSend(sizeBytes) : 0;
-        require(dir.path(Name.MEMBER), WAL_BYTES + transferBytes);
-        require(dir.wal(), WAL_BYTES);
+        require(dir.path(Name.MEMBER), DiskReserve.RESTORE.bytes() + transferBytes);
+        require(dir.wal(), DiskReserve.RESTORE.bytes());
     }
 
     private void require(Path directory, long neededBytes) throws IOException {

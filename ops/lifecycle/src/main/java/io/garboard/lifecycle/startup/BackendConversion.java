@@ -2,6 +2,7 @@ package io.garboard.lifecycle.startup;
 
 import io.garboard.core.datadir.BackendOpener;
 import io.garboard.core.datadir.DataDir;
+import io.garboard.core.datadir.DiskReserve;
 import io.garboard.core.datadir.Name;
 import io.garboard.core.datadir.Swap;
 import io.garboard.core.storage.AppliedPosition;
@@ -30,7 +31,6 @@ import org.slf4j.LoggerFactory;
 public final class BackendConversion {
     private static final Logger LOG = LoggerFactory.getLogger(BackendConversion.class);
     private static final long PROGRESS_BYTES = 256L << 20;
-    private static final long SPARE_BYTES = 64L << 20;
 
     private BackendConversion() {}
 
@@ -76,7 +76,7 @@ public final class BackendConversion {
                 ReadView rows = source.openReadView()) {
             checkSource(dir, rows);
             long bytes = source.size().inUseBytes();
-            long needed = bytes + bytes / 2 + SPARE_BYTES;
+            long needed = bytes + bytes / 2 + DiskReserve.COPY.bytes();
             long free = dir.disk().usableBytes(dir.path(Name.SNAP));
             if (free < needed) {
                 throw new IOException(
