@@ -242,38 +242,17 @@ public final class MemberAssembly implements ServerAssembly {
     }
 
     /** A running member and its API. Closing stops the API first, then the WAL, then the backend. */
-    private static final class AssembledServer implements RunningServer {
-
-        private final @Nullable SelfManagement managed;
-        private final ProxyServer proxy;
-        private final RaftMember member;
-        private final EncryptionWiring encryption;
-        private final BackupWiring backup;
-        private final ConsoleService console;
-        private final KeptCopiesMonitor copies;
-        private final HealthWiring health;
-        private final NextStartCheck nextStart;
-
-        AssembledServer(
-                @Nullable SelfManagement managed,
-                ProxyServer proxy,
-                RaftMember member,
-                EncryptionWiring encryption,
-                BackupWiring backup,
-                ConsoleService console,
-                KeptCopiesMonitor copies,
-                HealthWiring health,
-                NextStartCheck nextStart) {
-            this.nextStart = nextStart;
-            this.copies = copies;
-            this.health = health;
-            this.managed = managed;
-            this.console = console;
-            this.proxy = proxy;
-            this.member = member;
-            this.encryption = encryption;
-            this.backup = backup;
-        }
+    private record AssembledServer(
+            @Nullable SelfManagement managed,
+            ProxyServer proxy,
+            RaftMember member,
+            EncryptionWiring encryption,
+            BackupWiring backup,
+            ConsoleService console,
+            KeptCopiesMonitor copies,
+            HealthWiring health,
+            NextStartCheck nextStart)
+            implements RunningServer {
 
         @Override
         public List<String> clientUrls() {
