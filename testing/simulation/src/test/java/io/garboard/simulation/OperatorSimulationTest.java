@@ -74,7 +74,7 @@ class OperatorSimulationTest {
 
     @Test
     void shortListsSplitNoCluster() {
-        check(Mistake.RESTORE_WITH_SHORT_LISTS, Kind.KUBEADM, 1);
+        check(Mistake.RESTORE_WITH_SHORT_LISTS, Kind.KUBEADM, 12);
     }
 
     @Test
