@@ -66,6 +66,11 @@ public record Survey(
         return others > 0 && others + 1 >= majority;
     }
 
+    /** Returns whether a peer leads the cluster of {@code member}, and lists it. */
+    public boolean hasLeaderOf(ManagedStatus member) {
+        return !where(peer -> peer.getLeader() && isSameCluster(peer, member)).isEmpty();
+    }
+
     public static List<String> names(List<ManagedStatus> statuses) {
         return statuses.stream().map(ManagedStatus::getName).distinct().sorted().toList();
     }

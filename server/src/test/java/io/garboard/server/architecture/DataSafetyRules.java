@@ -35,7 +35,7 @@ class DataSafetyRules {
             access -> !access.getOriginOwner().equals(access.getTargetOwner())
                     && Stream.of(Startup.class, Waiter.class, Reconciler.class)
                             .anyMatch(access.getTargetOwner()::isAssignableTo)
-                    && access.getName().matches("<init>|prepare|next|open|targets|step|expectLeavers"));
+                    && access.getName().matches("<init>|prepare|next|open|targets|tick|step|expectLeavers"));
 
     /** The WAL manages its own segments. The other exceptions handle only temporary files, logs and sockets. */
     @ArchTest

@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Runs the self-management of a running member: reports its status, and decides whether it may serve clients. The
- * lifecycle alternates {@link #targets} and {@link #step}. Confined to one thread, except where noted.
+ * lifecycle alternates {@link #tick} and {@link #step}. Confined to one thread, except where noted.
  */
 public final class Reconciler {
 
@@ -174,8 +174,11 @@ public final class Reconciler {
         expectsLeavers = expected;
     }
 
-    /** Returns the peer URLs to poll for the next {@link #step}, or null if no step is due. */
-    public @Nullable List<List<String>> targets() throws IOException {
+    /**
+     * Reads the goal, writes markers and stages a pending restore, which can take minutes. Returns the peer URLs to
+     * poll for the next {@link #step}, or null if no step is due.
+     */
+    public @Nullable List<List<String>> tick() throws IOException {
         ClusterGoal configured = goals.get();
         recordMembers(configured);
         goal = known.complete(configured, settings.decisions(), forming);
@@ -289,14 +292,17 @@ public final class Reconciler {
             return;
         }
         ClusterGoal.ContinueFrom continueFrom = goal.pendingContinueFrom(settings.decisions());
+        ManagedStatus own = status();
         if (!seekingLeader) {
-            leader.step(status(), goal, peers);
-        } else if (member.status().isLeader() || !peers.where(this::isOwnLeader).isEmpty()) {
+            leader.step(own, goal, peers);
+        } else if (continueFrom != null
+                && ContinueVerdict.of(continueFrom, goal, own, true, peers) != ContinueVerdict.HAS_LEADER) {
+            // Only a stopped member can act on the other verdicts.
+            awaitElection(continueFrom, peers.reachesMajority(member.clusterId(), goal.majority()));
+        } else if (own.getLeader() || peers.hasLeaderOf(own)) {
             log.set(waitingWithLeader());
             leaderSeenNanos = nanoClock.getAsLong();
             dismissContinueFrom();
-        } else if (continueFrom != null) {
-            awaitElection(continueFrom, peers.reachesMajority(member.clusterId(), goal.majority()));
         } else if (peers.where(this::hasContinuedWithout).stream().anyMatch(rivalDetector::hasReplacedQuorum)) {
             dir.markers().set(Flag.OBSOLETE, true);
             restart.accept("the cluster has continued without this member, which will ask to rejoin");
@@ -320,12 +326,6 @@ public final class Reconciler {
             }
             restart.accept("the cluster is to continue from " + setting.member());
         }
-    }
-
-    private boolean isOwnLeader(ManagedStatus peer) {
-        return peer.getLeader()
-                && peer.getClusterId() == member.clusterId()
-                && Survey.lists(peer, member.status().memberId());
     }
 
     private boolean hasContinuedWithout(ManagedStatus peer) {

@@ -1,5 +1,6 @@
 package io.garboard.lifecycle.startup;
 
+import io.garboard.lifecycle.selfmanaged.ContinueVerdict;
 import static io.garboard.core.peer.Survey.names;
 import static java.util.Objects.requireNonNull;
 
@@ -323,77 +324,28 @@ record ClusterPolicy(
 
     /** Decides the step for a pending {@code continue-from} setting. This member's data predates the setting. */
     private Step continueFrom(ClusterGoal.ContinueFrom setting) {
-        List<ManagedStatus> cluster =
-                peers().where(peer -> Survey.hasUsableData(peer) && peer.getClusterId() == own.getClusterId());
-        if (cluster.stream().anyMatch(peer -> peer.getLeader() && Survey.lists(peer, own.getMemberId()))) {
-            return new NoteDecision(setting.decision());
-        }
-        // The quorum may not be lost at all, so a normal election is tried first.
-        boolean mayElect = mayRun && !setting.leaderless().isRecordedBy(own);
-        for (ManagedStatus peer : cluster) {
-            if (peer.getLeader() && !setting.decision().isRecordedBy(peer)) {
-                return new NoteDecision(setting.decision());
-            } else if (peer.getLeader()) {
-                // Stays in the old cluster if that has a majority with this member: it may never have lost its quorum.
-                long running = cluster.stream()
-                        .filter(other -> Survey.lists(other, own.getMemberId()))
-                        .count();
-                return mayElect && running > 0 && running + 1 >= goal.majority() ? new Start() : new Obsolete();
-            }
-        }
-        if (mayElect && peers().reachesMajority(own.getClusterId(), goal.majority())) {
-            return new Start();
-        }
-        return forceOrWait(setting, cluster);
+        Waiting othersRun = new Waiting(Reason.CONTINUE_FROM, "the cluster continues from this member once no other runs");
+        return switch (ContinueVerdict.of(setting, goal, own, mayRun, peers())) {
+            case HAS_LEADER, SPENT -> new NoteDecision(setting.decision());
+            case ELECT -> new Start();
+            case CONTINUED -> new Obsolete();
+            case FORCE -> outside.quiet() ? new Step.ForceNewCluster() : awaitContinuing(othersRun);
+            case PEERS_RUN -> awaitContinuing(othersRun);
+            case AWAIT_SOURCE ->
+                awaitContinuing(new Waiting(
+                        Reason.CONTINUE_FROM,
+                        "the cluster is to continue from " + ContinueVerdict.source(setting, goal, peers())
+                                + ", which does not lead yet"));
+        };
     }
 
-    /** Forces a new cluster, dismisses the setting, or waits. Call only if no leader can be elected. */
-    private Step forceOrWait(ClusterGoal.ContinueFrom setting, List<ManagedStatus> cluster) {
+    private Step awaitContinuing(Waiting waiting) {
         List<ManagedStatus> rivals =
                 peers().where(peer -> peer.getLeader() && peer.getClusterId() != own.getClusterId());
-        Waiting split = rivals.isEmpty() ? null : Waiting.severalClusters("this member and " + names(rivals));
-        String source = source(setting);
-        if (source.equals(own.getName())) {
-            // If a peer has recorded the setting, it dismissed it at a time when the cluster had a quorum.
-            boolean spent = cluster.stream().anyMatch(peer -> setting.decision().isRecordedBy(peer));
-            if (spent) {
-                return new NoteDecision(setting.decision());
-            }
-            // Running members may be about to elect a leader, and would then serve as a second cluster.
-            return outside.quiet() && cluster.stream().noneMatch(peer -> peer.getState() == State.RUNNING)
-                    ? new Step.ForceNewCluster()
-                    : Wait.hold(
-                            split != null
-                                    ? split
-                                    : new Waiting(
-                                                    Reason.CONTINUE_FROM,
-                                                    "the cluster continues from this member once no other runs")
-                                            .then(Action.RESTART_WITH_SETTING));
-        }
         return Wait.hold(
-                split != null
-                        ? split
-                        : new Waiting(
-                                        Reason.CONTINUE_FROM,
-                                        "the cluster is to continue from " + source + ", which does not lead yet")
-                                .then(Action.RESTART_WITH_SETTING));
-    }
-
-    /**
-     * Returns the name of the member to continue from. A disposable setting skips members, but only those that report
-     * that they have no usable data, so that two members never both choose themselves.
-     */
-    private String source(ClusterGoal.ContinueFrom setting) {
-        List<String> membersWithoutData =
-                names(peers().where(peer -> peer.getState() == State.EMPTY || peer.getState() == State.UNUSABLE));
-        if (!setting.isDisposable() || !membersWithoutData.contains(setting.member())) {
-            return setting.member();
-        }
-        return goal.members().stream()
-                .map(ManagedMember::getName)
-                .filter(name -> !membersWithoutData.contains(name))
-                .findFirst()
-                .orElse(setting.member());
+                rivals.isEmpty()
+                        ? waiting.then(Action.RESTART_WITH_SETTING)
+                        : Waiting.severalClusters("this member and " + names(rivals)));
     }
 
     private Survey peers() {

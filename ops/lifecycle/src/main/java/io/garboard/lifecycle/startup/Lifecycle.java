@@ -132,7 +132,7 @@ public final class Lifecycle {
 
     private Need reconcile(Mode.SelfManaged mode, Reconciler running) throws IOException {
         running.expectLeavers(mode.expectsLeavers().getAsBoolean());
-        List<List<String>> targets = running.targets();
+        List<List<String>> targets = running.tick();
         Need pause = new Need.Pause(TICK_NANOS, tick);
         Need next = targets == null
                 ? pause
