@@ -1,5 +1,7 @@
 package io.garboard.server.command;
 
+import io.garboard.backup.RestoreRequest.Shortfall;
+import io.garboard.backup.RestoreRequest;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.garboard.backup.BackupConfig;
@@ -86,8 +88,13 @@ final class BackupCommand {
         }
 
         private Catalog ofCluster(Catalog all) throws IOException {
+            Long id = clusterId();
+            return id == null ? all : all.of(id);
+        }
+
+        private @Nullable Long clusterId() throws IOException {
             try {
-                return cluster == null ? all : all.of(Long.parseUnsignedLong(cluster, 16));
+                return cluster == null ? null : Long.parseUnsignedLong(cluster, 16);
             } catch (NumberFormatException e) {
                 throw new IOException(
                         "--cluster: '" + cluster + "' (expected: an id that garboard backup list prints)", e);
@@ -96,12 +103,26 @@ final class BackupCommand {
 
         /** Returns the lineage of {@code --timeline}, or else those not replaced. Throws if no backup matches. */
         List<StoredLineage> candidates(BackupStore store, Catalog all) throws IOException {
-            Catalog catalog = ofCluster(all);
-            if (catalog.files().isEmpty()) {
+            requireBackups(store, all);
+            return timeline == null ? ofCluster(all).heads() : listed(all);
+        }
+
+        private void requireBackups(BackupStore store, Catalog all) throws IOException {
+            if (ofCluster(all).files().isEmpty()) {
                 throw new IOException("no matching backup in the store"
                         + (isEncrypted(store) ? ENCRYPTED : ": see garboard backup list"));
             }
-            return timeline == null ? catalog.heads() : List.of(catalog.find(timeline));
+        }
+
+        /** Plans a restore, and says which state it is going to restore. */
+        RestorePlan plan(BackupStore store, Catalog all, RestoreTarget target, Output output) throws IOException {
+            requireBackups(store, all);
+            RestorePlan plan = new RestoreRequest(target, clusterId(), timeline, Shortfall.WARN).plan(store, all);
+            output.line("restoring revision " + plan.revision() + " of cluster "
+                    + Long.toHexString(plan.end().label().clusterId()) + " from "
+                    + plan.chain().size() + " files, as of " + plan.end().time() + ", timeline "
+                    + plan.lineage().timeline());
+            return plan;
         }
 
         private static BackupConfig read(Path config, BackupProviders providers) throws IOException {
@@ -158,13 +179,6 @@ final class BackupCommand {
             }
             return revision > 0 ? new RestoreTarget.AtRevision(revision) : new RestoreTarget.Newest();
         }
-    }
-
-    static String restoring(RestorePlan plan) {
-        return "restoring revision " + plan.revision() + " of cluster "
-                + Long.toHexString(plan.end().label().clusterId()) + " from "
-                + plan.chain().size() + " files, as of " + plan.end().time() + ", timeline "
-                + plan.lineage().timeline();
     }
 
     @Command(description = "List the revisions and times that can be restored.")
@@ -301,8 +315,7 @@ final class BackupCommand {
                 flags.open(member.config().pluginDir(), member.config().backupConfig())) {
             Catalog catalog = Catalog.read(store);
 
-            RestorePlan plan = RestorePlan.of(catalog, flags.candidates(store, catalog), target);
-            output.line(restoring(plan));
+            RestorePlan plan = flags.plan(store, catalog, target, output);
             RevisionBump needed = RevisionBump.of(catalog, RestoreRecord.read(store), plan.revision());
             long bump = given.orElseGet(needed::auto);
             ChainReader.Result result;

@@ -169,9 +169,7 @@ final class ExportCommand implements Callable<Integer> {
 
     private void restore(ScratchMember member) throws IOException {
         try (BackupStore store = backups.open(pluginDir)) {
-            Catalog catalog = Catalog.read(store);
-            RestorePlan plan = RestorePlan.of(catalog, backups.candidates(store, catalog), point.target(output));
-            output.line(BackupCommand.restoring(plan));
+            RestorePlan plan = backups.plan(store, Catalog.read(store), point.target(output), output);
             BackupCommand.warn(output, BackupRestoration.run(member.restoration(), store, plan, 0, left -> {}));
         }
     }

@@ -1,5 +1,7 @@
 package io.garboard.lifecycle.restore;
 
+import io.garboard.backup.RestoreRequest.Shortfall;
+import io.garboard.backup.RestoreRequest;
 import io.garboard.backup.AmbiguousRestoreException;
 import io.garboard.backup.BackupFile;
 import io.garboard.backup.Catalog;
@@ -272,42 +274,14 @@ public final class StoreBackups implements Backups {
                 target = new RestoreTarget.AtRevision(setting.revision());
             }
         }
-        Catalog catalog = outline.expandAround(store(), target);
-        List<StoredLineage> candidates = setting == null || setting.timeline().isEmpty()
-                ? catalog.heads()
-                : List.of(catalog.find(setting.timeline()));
+        String timeline = setting == null || setting.timeline().isEmpty() ? null : setting.timeline();
         try {
-            RestorePlan plan = RestorePlan.of(catalog, candidates, target);
-            requireNothingHidden(
-                    catalog, plan, setting == null || setting.timeline().isEmpty());
-            if (target instanceof RestoreTarget.AtTime at) {
-                at.requireCovered(plan);
-            }
-            Optional<String> shortfall = plan.shortfall();
-            if (shortfall.isPresent()) {
-                throw new IOException(
-                        shortfall.get() + ". To restore that state and lose all later writes, replace the time with"
-                                + " to-revision: " + plan.revision());
-            }
-            return plan;
+            return new RestoreRequest(target, null, timeline, Shortfall.REFUSE).plan(store(), outline);
         } catch (AmbiguousRestoreException e) {
             throw new IOException(
                     e.summary() + ": " + String.join("; ", e.choices())
                             + ". In the restore setting, use the keys timeline and to-revision instead of flags",
                     e);
-        }
-    }
-
-    /** Throws if the state that was asked for may be in backups that this configuration cannot read. */
-    private static void requireNothingHidden(Catalog catalog, RestorePlan plan, boolean isAnyLineage)
-            throws IOException {
-        HiddenBackups later = catalog.hiddenAfter(plan.end());
-        boolean isWanted = plan.target() instanceof RestoreTarget.AtTime at
-                ? later.files().stream().anyMatch(file -> !file.time().isAfter(at.time()))
-                : plan.target() instanceof RestoreTarget.Newest && isAnyLineage;
-        Optional<String> description = later.describe();
-        if (isWanted && description.isPresent()) {
-            throw new IOException("the store may have a later state: " + description.get());
         }
     }
 }
