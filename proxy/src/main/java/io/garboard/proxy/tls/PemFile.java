@@ -48,12 +48,12 @@ public final class PemFile {
         try (InputStream in = Files.newInputStream(path)) {
             content = in.readNBytes(MAX_BYTES + 1);
         } catch (FileSystemException e) {
-            throw new IOException("cannot read " + path + ": " + ErrorText.reason(e), e);
+            throw new TlsFileException("cannot read " + path + ": " + ErrorText.reason(e), e, path);
         } catch (IOException e) {
-            throw new IOException("cannot read " + path + ": " + e.getMessage(), e);
+            throw new TlsFileException("cannot read " + path + ": " + e.getMessage(), e, path);
         }
         if (content.length > MAX_BYTES) {
-            throw new IOException(path + " is larger than 32 MiB: check that it is a certificate, key or CRL");
+            throw new TlsFileException(path + " is larger than 32 MiB: check that it is a certificate, key or CRL", null, path);
         }
         return new PemFile(path, content);
     }
@@ -101,15 +101,15 @@ public final class PemFile {
             }
         } catch (CertificateException e) {
             if (!blocks.isEmpty()) {
-                throw new IOException(
+                throw new TlsFileException(
                         "certificate " + (found.size() + 1) + " in " + path
                                 + " is malformed: inspect it with openssl x509",
-                        e);
+                        e, path);
             }
         }
         if (found.isEmpty()) {
-            throw new IOException(
-                    "no certificate in " + path + " (expected: a PEM block BEGIN CERTIFICATE, not indented)");
+            throw new TlsFileException(
+                    "no certificate in " + path + " (expected: a PEM block BEGIN CERTIFICATE, not indented)", null, path);
         }
         return List.copyOf(found);
     }
@@ -128,7 +128,7 @@ public final class PemFile {
                 }
             }
         } catch (CertificateException | CRLException e) {
-            throw new IOException("no valid CRL in " + path + " (expected: DER, or PEM blocks BEGIN X509 CRL)", e);
+            throw new TlsFileException("no valid CRL in " + path + " (expected: DER, or PEM blocks BEGIN X509 CRL)", e, path);
         }
         return serials;
     }
@@ -137,16 +137,16 @@ public final class PemFile {
     public PrivateKey privateKey() throws IOException {
         List<byte[]> blocks = blocks("PRIVATE KEY");
         if (blocks.isEmpty()) {
-            throw new IOException(
-                    "no private key in " + path + " (expected: a PEM block; are certificate and key swapped?)");
+            throw new TlsFileException(
+                    "no private key in " + path + " (expected: a PEM block; are certificate and key swapped?)", null, path);
         }
         try {
             return KeyEncodings.privateKey(blocks.get(0));
         } catch (IOException | RuntimeException e) {
-            throw new IOException(
+            throw new TlsFileException(
                     "cannot parse the private key in " + path
                             + " (expected: RSA, ECDSA on a named curve or Ed25519, as PKCS #8, PKCS #1 or SEC 1)",
-                    e);
+                    e, path);
         }
     }
 
@@ -155,14 +155,14 @@ public final class PemFile {
         List<byte[]> blocks = blocks("PUBLIC KEY");
         if (blocks.isEmpty()) {
             if (blocks("CERTIFICATE").isEmpty()) {
-                throw new IOException("no public key in " + path + " (expected: a public key or certificate in PEM)");
+                throw new TlsFileException("no public key in " + path + " (expected: a public key or certificate in PEM)", null, path);
             }
             return certificates().get(0).getPublicKey();
         }
         try {
             return KeyEncodings.publicKey(blocks.get(0));
         } catch (IOException | RuntimeException e) {
-            throw new IOException("cannot parse the public key in " + path + " (expected: RSA, ECDSA or Ed25519)", e);
+            throw new TlsFileException("cannot parse the public key in " + path + " (expected: RSA, ECDSA or Ed25519)", e, path);
         }
     }
 
@@ -198,7 +198,7 @@ public final class PemFile {
                 if (type.startsWith("ENCRYPTED")
                         || headers.stream()
                                 .anyMatch(each -> ((PemHeader) each).getValue().endsWith(",ENCRYPTED"))) {
-                    throw new IOException("the key in " + path + " has a passphrase: remove it with openssl pkey");
+                    throw new TlsFileException("the key in " + path + " has a passphrase: remove it with openssl pkey", null, path);
                 }
                 blocks.add(block.getContent());
             }
@@ -211,8 +211,8 @@ public final class PemFile {
             return Objects.requireNonNull(reader.readPemObject());
         } catch (IOException | RuntimeException e) {
             // Without the cause, which may quote the file.
-            throw new IOException(
-                    path + " is truncated or malformed: a block lacks its BEGIN or END line, or is not base64");
+            throw new TlsFileException(
+                    path + " is truncated or malformed: a block lacks its BEGIN or END line, or is not base64", null, path);
         }
     }
 }

@@ -196,7 +196,7 @@ public final class ReloadingTls implements TlsProvider {
                     pair == null ? null : CommonName.of(pair.certificateChain().get(0));
             return name == null ? "" : name;
         } catch (CertificateException e) {
-            throw new IOException(config.certFile() + ": " + e.getMessage(), e);
+            throw new TlsFileException(config.certFile() + ": " + e.getMessage(), e, config.certFile());
         }
     }
 

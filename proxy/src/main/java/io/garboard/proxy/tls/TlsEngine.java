@@ -118,11 +118,11 @@ public final class TlsEngine {
         while (cause.getCause() != null) {
             cause = cause.getCause();
         }
-        return new IOException(
+        return new TlsFileException(
                 "a TLS handshake with " + config.certFile() + " and " + config.keyFile() + " fails ("
                         + cause.getMessage()
                         + "): check that the key is that of the first certificate, and that the cipher suites fit its type",
-                e);
+                e, config.certFile(), config.keyFile());
     }
 
     private static Future<?> begin(EmbeddedChannel channel, SslContextBuilder context) throws SSLException {

@@ -1,9 +1,10 @@
 package io.garboard.server.config;
 
+import java.nio.file.Path;
 import java.io.Serial;
 
 /** Signals an invalid configuration. The message is for the operator, and is etcd's text where etcd has one. */
-public final class ConfigException extends Exception {
+public sealed class ConfigException extends Exception {
 
     @Serial
     private static final long serialVersionUID = 1;
@@ -14,6 +15,24 @@ public final class ConfigException extends Exception {
 
     public ConfigException(String message, Throwable cause) {
         super(message, cause);
+    }
+
+    /** The fault is in a cluster file, which a running member reads again, and reports on. */
+    public static final class InClusterFile extends ConfigException {
+
+        @Serial
+        private static final long serialVersionUID = 1;
+
+        private final transient Path file;
+
+        InClusterFile(Path file, String message) {
+            super(message);
+            this.file = file;
+        }
+
+        public Path file() {
+            return file;
+        }
     }
 
     @Override

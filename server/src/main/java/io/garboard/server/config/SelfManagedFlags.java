@@ -113,8 +113,8 @@ public final class SelfManagedFlags {
                 : goal("--cluster-file", file, values);
         if (!goal.authenticated()) {
             throw new ConfigException("--" + EXTERNAL + " needs https peer URLs and --peer-trusted-ca-file");
-        } else if (goal.except(initialCluster.name()).size() == goal.members().size()) {
-            throw new ConfigException("--cluster-file " + file + " does not name " + initialCluster.name()
+        } else if (file != null && goal.except(initialCluster.name()).size() == goal.members().size()) {
+            throw new ConfigException.InClusterFile(file, "--cluster-file " + file + " does not name " + initialCluster.name()
                     + ": add it, or delete the file");
         }
         List<ManagedMember> peers = initialCluster.members().entrySet().stream()
@@ -150,7 +150,12 @@ public final class SelfManagedFlags {
 
     private static FlagValues values(String source, Path file) throws ConfigException {
         List<String> warnings = new ArrayList<>();
-        FlagValues values = ConfigFile.readPart(file, warnings);
+        FlagValues values;
+        try {
+            values = ConfigFile.readPart(file, warnings);
+        } catch (ConfigException e) {
+            throw new ConfigException.InClusterFile(file, e.getMessage());
+        }
         try {
             if (!warnings.isEmpty()) {
                 throw new ConfigException(warnings.get(0));
@@ -165,7 +170,7 @@ public final class SelfManagedFlags {
             }
             return values;
         } catch (ConfigException e) {
-            throw new ConfigException(source + " " + file + ": " + e.getMessage(), e);
+            throw new ConfigException.InClusterFile(file, source + " " + file + ": " + e.getMessage());
         }
     }
 
@@ -178,7 +183,7 @@ public final class SelfManagedFlags {
             }
             throw new ConfigException("initial-cluster is missing");
         } catch (ConfigException e) {
-            throw new ConfigException(source + " " + file + ": " + e.getMessage(), e);
+            throw new ConfigException.InClusterFile(file, source + " " + file + ": " + e.getMessage());
         }
     }
 

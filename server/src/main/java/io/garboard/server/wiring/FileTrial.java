@@ -26,7 +26,7 @@ final class FileTrial {
     private static final String NO_FILE = "no file";
 
     interface StartCheck {
-        void run() throws IOException, StartException, ConfigException, FlagException;
+        void run() throws IOException, ConfigException, FlagException;
     }
 
     private final Supplier<List<?>> inputs;
@@ -65,7 +65,7 @@ final class FileTrial {
             check.run();
             error = "";
             mayRetry = false;
-        } catch (IOException | StartException | ConfigException | FlagException | RuntimeException e) {
+        } catch (IOException | ConfigException | FlagException | RuntimeException e) {
             error = ErrorText.of(e);
             mayRetry = !isRefusal(e);
             // The files that the check itself has added to the inputs are no reason to repeat it.

@@ -1,5 +1,6 @@
 package io.garboard.server.wiring;
 
+import io.garboard.encryption.config.KeyServiceCatalog;
 import io.garboard.core.backup.StoppedEtcd;
 import io.garboard.core.datadir.DataDir;
 import io.garboard.core.quota.MemoryLimit;
@@ -33,9 +34,9 @@ public record ImportChecks(ServerConfig config) {
 
     public String flags() throws IOException {
         try {
-            Preflight.checkSettings(config);
+            Preflight.checkSettings(config, StartChecks.Kind.TLS);
             tryBackend();
-        } catch (StartException | StorageException e) {
+        } catch (StorageException e) {
             throw new IOException(e.getMessage(), e);
         }
         return "Garboard accepts them";
@@ -44,7 +45,8 @@ public record ImportChecks(ServerConfig config) {
     /** Checks the settings of {@code garboard proxy}. */
     public static String flags(UpstreamProxyConfig proxy) throws IOException {
         try {
-            Preflight.checkEncryption(proxy.encryptionConfig(), proxy.pluginDir(), proxy.kubernetes());
+            KeyServiceCatalog catalog = EncryptionWiring.keyServices(proxy.encryptionConfig(), proxy.pluginDir());
+            Preflight.tryKeyService(catalog, EncryptionWiring.read(proxy.encryptionConfig(), catalog, proxy.kubernetes()));
         } catch (StartException e) {
             throw new IOException(e.getMessage(), e);
         }
@@ -84,7 +86,7 @@ public record ImportChecks(ServerConfig config) {
                         file.path().startsWith(config.dataDir().resolve("fixtures")) && Files.notExists(file.path()))
                 .toList();
         if (unwritten.isEmpty()) {
-            Preflight.checkTlsFiles(config);
+            new StartChecks(config).run(StartChecks.Kind.TLS);
         }
         Instant expiry = Instant.MAX;
         for (TlsFile file : files) {

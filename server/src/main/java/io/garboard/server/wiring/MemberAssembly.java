@@ -109,11 +109,9 @@ public final class MemberAssembly implements ServerAssembly {
             throws StartException, InterruptedException {
         ServerConfig config = starter.config();
         KubernetesPrefixes kubernetes = config.core().kubernetes();
-        starter.host().checkNetwork();
-        KeyServiceCatalog keyServices = EncryptionWiring.keyServices(config.encryptionConfig(), config.pluginDir());
-        EncryptionConfig encryptionConfig = EncryptionWiring.read(config.encryptionConfig(), keyServices, kubernetes);
-        BackupWiring backup = BackupWiring.open(config.backupConfig(), config.pluginDir());
-
+        StartChecks checks = starter.host().check();
+        EncryptionConfig encryptionConfig = checks.encryption();
+        BackupWiring backup = checks.backup();
         NextStartCheck nextStart = new NextStartCheck(arguments, config, encryptionConfig, backup.config());
 
         SelfManagedFlags flags = config.selfManaged();
@@ -134,7 +132,7 @@ public final class MemberAssembly implements ServerAssembly {
         ConsoleService console = health.started(member, metrics, backup, encryptionConfig);
         try {
             encryption =
-                    EncryptionWiring.start(encryptionConfig, keyServices, member.encryption(), member.kv(), metrics);
+                    EncryptionWiring.start(encryptionConfig, checks.keyServices(), member.encryption(), member.kv(), metrics);
             health.add(encryption.check());
             proxy = new ProxyServer(
                     config.proxy().api(),

@@ -1,5 +1,8 @@
 package io.garboard.server.wiring;
 
+import io.garboard.server.wiring.StartChecks.Kind;
+import java.util.Locale;
+import java.util.EnumMap;
 import com.google.common.hash.Hashing;
 import com.google.common.io.MoreFiles;
 import io.garboard.backup.BackupConfig;
@@ -43,14 +46,12 @@ import org.jspecify.annotations.Nullable;
  */
 final class NextStartCheck implements Check, AutoCloseable {
     private static final long INTERVAL_MILLIS = 5_000;
-    private static final String ENCRYPTION = "encryption";
     private static final Set<String> READ_FOR_EACH_CALL = Set.of("keyFile", "keyStoreFile", "pinFile", "tokenFile");
 
     private final StartArguments arguments;
     private final ServerConfig running;
     private final @Nullable KeyServiceSettings runningKeyService;
-    private final FileTrial plugins;
-    private final Map<String, FileTrial> trials = new LinkedHashMap<>();
+    private final Map<Kind, FileTrial> trials = new EnumMap<>(Kind.class);
     private Poller poller = Poller.NONE;
     private String backend;
     private Supplier<EncryptionState> state = EncryptionState::getDefaultInstance;
@@ -77,17 +78,26 @@ final class NextStartCheck implements Check, AutoCloseable {
         nextKeyService = runningKeyService;
         nextBackup = backup;
         provenFiles = cachedFiles(runningKeyService);
-        plugins = new FileTrial(
-                () -> List.of(
-                        pluginStamps(),
-                        next.backend(),
-                        next.core().backendOptions().backends()),
-                this::checkPlugins);
-        trials.put("settings", new FileTrial(this::settingsStamps, this::checkSettings));
-        trials.put("tls", new FileTrial(() -> FileTrial.stamps(newTlsFiles().stream()), this::checkTls));
-        trials.put("plugins", plugins);
-        trials.put(ENCRYPTION, new FileTrial(this::encryptionInputs, this::checkEncryption));
-        trials.put("backup", new FileTrial(this::backupInputs, this::checkBackup));
+        for (Kind kind : Kind.values()) {
+            trials.put(kind, trial(kind));
+        }
+    }
+
+    private FileTrial trial(Kind kind) {
+        return switch (kind) {
+            case SETTINGS -> new FileTrial(() -> FileTrial.stamps(arguments.files().stream()), this::checkSettings);
+            case TLS -> new FileTrial(() -> FileTrial.stamps(newTlsFiles().stream()), this::checkTls);
+            case PLUGINS ->
+                new FileTrial(
+                        () -> List.of(pluginStamps(), next.backend(), next.core().backendOptions().backends()),
+                        this::checkPlugins);
+            case ENCRYPTION -> new FileTrial(this::encryptionInputs, this::checkEncryption);
+            case BACKUP -> new FileTrial(this::backupInputs, this::checkBackup);
+        };
+    }
+
+    private StartChecks run(Kind kind) throws IOException {
+        return new StartChecks(next).run(kind);
     }
 
     /** @param dataBackend the backend that has the data, which the next start needs even to convert it */
@@ -110,7 +120,7 @@ final class NextStartCheck implements Check, AutoCloseable {
 
     @Override
     public void run(Consumer<Problem> found) {
-        for (Map.Entry<String, FileTrial> trial : trials.entrySet()) {
+        for (Map.Entry<Kind, FileTrial> trial : trials.entrySet()) {
             String error = trial.getValue().error();
             if (error.isEmpty()) {
                 continue;
@@ -118,31 +128,27 @@ final class NextStartCheck implements Check, AutoCloseable {
             String name = running.core().name();
             // A start outlives a key service that cannot unwrap the keyring.
             String outcome =
-                    trial.getKey().equals(ENCRYPTION) ? "would fail, or could not read encrypted values" : "would fail";
+                    trial.getKey() == Kind.ENCRYPTION ? "would fail, or could not read encrypted values" : "would fail";
             found.accept(ProblemCode.START_FILE_INVALID
                     .of("The next start of " + name + " " + outcome + ": " + error)
-                    .about(name + " " + trial.getKey()));
-            if (trial.getValue().equals(plugins)) {
+                    .about(name + " " + trial.getKey().name().toLowerCase(Locale.ROOT)));
+            if (trial.getKey() == Kind.PLUGINS) {
                 // The remaining checks load the plug-ins too.
                 return;
             }
         }
     }
 
-    private List<String> settingsStamps() {
-        return FileTrial.stamps(arguments.files().stream());
-    }
-
-    private void checkSettings() throws FlagException, ConfigException {
+    private void checkSettings() throws FlagException, ConfigException, IOException {
         try {
             next = arguments.load();
-        } catch (ConfigException e) {
+        } catch (ConfigException.InClusterFile e) {
             SelfManagedFlags managed = running.selfManaged();
-            Path clusterFile = managed == null ? null : managed.file();
-            if (clusterFile == null || !String.valueOf(e.getMessage()).contains(clusterFile.toString())) {
+            if (managed == null || !e.file().equals(managed.file())) {
                 throw e;
             }
         }
+        run(Kind.SETTINGS);
     }
 
     /** The files that only the changed settings name. Empty if the start would first generate one of them. */
@@ -158,7 +164,7 @@ final class NextStartCheck implements Check, AutoCloseable {
 
     private void checkTls() throws IOException {
         if (!newTlsFiles().isEmpty()) {
-            Preflight.checkTlsFiles(next);
+            run(Kind.TLS);
         }
     }
 
@@ -182,13 +188,11 @@ final class NextStartCheck implements Check, AutoCloseable {
         }
     }
 
-    private void checkPlugins() throws ConfigException {
-        BackendCatalog catalog = BackendCatalog.load(next.pluginDir());
-        if (!catalog.names().contains(backend)) {
+    private void checkPlugins() throws ConfigException, IOException {
+        if (!BackendCatalog.load(next.pluginDir()).names().contains(backend)) {
             throw new ConfigException("the data needs backend '" + backend + "', which is no longer in --plugin-dir");
         }
-        var unusedBackend = catalog.find(next.backend());
-        var unusedOptions = ConfiguredBackends.of(next, catalog);
+        run(Kind.PLUGINS);
     }
 
     private List<?> encryptionInputs() {
@@ -203,14 +207,13 @@ final class NextStartCheck implements Check, AutoCloseable {
         return Objects.equals(nextKeyService, runningKeyService);
     }
 
-    private void checkEncryption() throws StartException, IOException {
-        KeyServiceCatalog catalog = EncryptionWiring.keyServices(next.encryptionConfig(), next.pluginDir());
-        EncryptionConfig config = EncryptionWiring.read(
-                next.encryptionConfig(), catalog, next.core().kubernetes());
+    private void checkEncryption() throws IOException {
+        StartChecks checks = run(Kind.ENCRYPTION);
+        EncryptionConfig config = checks.encryption();
         nextKeyService = config == null ? null : config.keyService();
         if (config != null) {
             try {
-                catalog.openAll(config.keyService()).close();
+                checks.keyServices().openAll(config.keyService()).close();
             } catch (KeyServiceException e) {
                 throw new IOException("--encryption-config: " + e.getMessage(), e);
             }
@@ -265,8 +268,8 @@ final class NextStartCheck implements Check, AutoCloseable {
         return List.of(pluginStamps(), FileTrial.stamps(Stream.concat(Stream.ofNullable(next.backupConfig()), named)));
     }
 
-    private void checkBackup() throws StartException {
-        try (BackupWiring backup = BackupWiring.open(next.backupConfig(), next.pluginDir())) {
+    private void checkBackup() throws IOException {
+        try (BackupWiring backup = run(Kind.BACKUP).backup()) {
             nextBackup = backup.config();
         }
     }

@@ -35,10 +35,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Checks the configuration before an import or a backend conversion changes the data, because after a failed start
  * operators go back to the old image or flags, which need the old data. The import or conversion itself tests the
- * backend and its options. All other starts check only ports and TLS files, to fail before bootstrapping a cluster.
+ * backend and its options.
  */
 public final class Preflight {
-    static final WalIdentity ANY_MEMBER = new WalIdentity(1, 1);
     private static final String UNCHANGED = ". The data is unchanged: fix this, and restart";
 
     /** Data at the quota's second ceiling takes up to 2.5 quotas in files, and a snapshot of it another 1.25. */
@@ -51,54 +50,32 @@ public final class Preflight {
 
     static void check(ServerConfig config) throws IOException {
         try {
+            generateFiles(config);
             checkSettings(config);
-            checkNetwork(config, true);
-        } catch (StartException | IOException | IllegalArgumentException e) {
+            checkListeners(config);
+        } catch (IOException | IllegalArgumentException e) {
             throw new IOException(e.getMessage() + UNCHANGED, e);
         }
     }
 
-    /** Checks the member, encryption and backup settings. {@code garboard preflight} also calls it while etcd runs. */
-    static void checkSettings(ServerConfig config) throws StartException, IOException {
-        var unused = member(config);
-        checkEncryption(
-                config.encryptionConfig(), config.pluginDir(), config.core().kubernetes());
-        BackupWiring.open(config.backupConfig(), config.pluginDir()).close();
+    /** Runs the start's checks, and tries the key service. {@code garboard preflight} also calls it while etcd runs. */
+    static void checkSettings(ServerConfig config, StartChecks.Kind... skipped) throws IOException {
+        StartChecks checks = new StartChecks(config).runAllBut(skipped);
+        checks.backup().close();
+        tryKeyService(checks.keyServices(), checks.encryption());
     }
 
-    /** @param loadsTls whether to parse the TLS files, which needs Netty, or only check that they are readable */
-    static void checkNetwork(ServerConfig config, boolean loadsTls) throws IOException {
+    static void generateFiles(ServerConfig config) throws IOException {
         config.proxy().generateCertificates();
         GeneratedConsoleToken consoleToken = config.proxy().generatedConsoleToken();
         if (consoleToken != null) {
             consoleToken.save();
         }
-        ProxyConfig api = config.proxy().api();
-        PeerConfig peers = config.proxy().peers(ANY_MEMBER);
-        if (loadsTls || !TlsFile.of(config).stream().map(TlsFile::path).allMatch(Files::isReadable)) {
-            checkTlsFiles(config);
-        }
-        checkListeners(api, peers);
-    }
-
-    /** Loads the TLS files. If one is invalid, the error names its flag. */
-    static void checkTlsFiles(ServerConfig config) throws IOException {
-        try {
-            checkTls(config.proxy().api(), config.proxy().peers(ANY_MEMBER));
-        } catch (IOException e) {
-            String text = String.valueOf(e.getMessage());
-            String flags = TlsFile.of(config).stream()
-                    .filter(file -> text.contains(file.path().toString()))
-                    .map(TlsFile::flag)
-                    .distinct()
-                    .collect(Collectors.joining(", "));
-            throw flags.isEmpty() ? e : new IOException(flags + ": " + text, e);
-        }
     }
 
     /** Fails if the imported data, of size {@code inUseBytes}, would already fill the backend quota. */
     static void checkQuota(ServerConfig config, long inUseBytes) throws IOException {
-        long quotaBytes = member(config).quotaBytes();
+        long quotaBytes = StartChecks.member(config).quotaBytes();
         if (quotaBytes >= 0 && inUseBytes >= quotaBytes) {
             throw new IOException("the data takes " + inUseBytes + " bytes, so the quota of " + quotaBytes
                     + " would reject every write: raise --quota-backend-bytes");
@@ -109,7 +86,7 @@ public final class Preflight {
     public static Optional<String> volumeWarning(ServerConfig config) {
         MemberConfig member;
         try {
-            member = member(config);
+            member = StartChecks.member(config);
         } catch (IllegalArgumentException e) {
             // The member's start, or checkSettings, reports invalid settings.
             return Optional.empty();
@@ -128,15 +105,8 @@ public final class Preflight {
                 + " MiB, or lower --quota-backend-bytes on all members if the data leaves room for that");
     }
 
-    private static MemberConfig member(ServerConfig config) {
-        return config.core().member(ANY_MEMBER, config.core().cluster(), config.dataDir());
-    }
-
     /** Wraps and unwraps a test key. Without a working key service, a member would start but not become ready. */
-    static void checkEncryption(@Nullable Path file, @Nullable Path pluginDir, KubernetesPrefixes kubernetes)
-            throws StartException, IOException {
-        KeyServiceCatalog catalog = EncryptionWiring.keyServices(file, pluginDir);
-        EncryptionConfig encryption = EncryptionWiring.read(file, catalog, kubernetes);
+    static void tryKeyService(KeyServiceCatalog catalog, @Nullable EncryptionConfig encryption) throws IOException {
         if (encryption == null) {
             return;
         }
@@ -149,17 +119,10 @@ public final class Preflight {
         }
     }
 
-    private static void checkTls(ProxyConfig api, PeerConfig peers) throws IOException {
-        if (api.tls() != null) {
-            var unused = new ReloadingTls(api.tls());
-        }
-        if (peers.tls() != null) {
-            var unused = new PeerTls(peers.tls());
-        }
-    }
-
     /** Binds all listen URLs. TCP ports are held together, which also detects two flags that use the same port. */
-    private static void checkListeners(ProxyConfig api, PeerConfig peers) throws IOException {
+    static void checkListeners(ServerConfig config) throws IOException {
+        ProxyConfig api = config.proxy().api();
+        PeerConfig peers = config.proxy().peers(StartChecks.ANY_MEMBER);
         List<ServerSocketChannel> bound = new ArrayList<>();
         try {
             bind("--listen-peer-urls", peers.listenUrls(), peers.reusePort(), bound);

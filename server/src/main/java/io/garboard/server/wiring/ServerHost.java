@@ -1,5 +1,7 @@
 package io.garboard.server.wiring;
 
+import java.nio.file.Files;
+import java.util.List;
 import io.garboard.config.ErrorText;
 import io.garboard.core.command.EncryptionState;
 import io.garboard.core.datadir.BackendOpener;
@@ -44,6 +46,7 @@ final class ServerHost implements Startup.Host, StoreBackups.Host {
 
     private final ServerConfig config;
     private final WarmUp warmUp;
+    private final StartChecks checks;
     private final BackendCatalog catalog;
     private final ConfiguredBackends backends;
     private final DataDir dir;
@@ -58,8 +61,9 @@ final class ServerHost implements Startup.Host, StoreBackups.Host {
         this.config = config;
         this.warmUp = warmUp;
         this.health = new HealthWiring(config);
-        this.catalog = BackendCatalog.load(config.pluginDir());
-        this.backends = ConfiguredBackends.of(config, catalog);
+        this.checks = new StartChecks(config);
+        this.backends = checks.backends();
+        this.catalog = backends.catalog();
         this.dir = DataDirectory.at(config.dataDir(), config.walDir());
         StartFlags flags = config.startFlags(catalog.find(config.backend()).name(), catalog.names());
         this.lifecycle = new Lifecycle(dir, flags, config.core().cluster(), this, environment);
@@ -114,20 +118,23 @@ final class ServerHost implements Startup.Host, StoreBackups.Host {
         }
     }
 
-    /** Checks the ports and TLS files, so that a mistake fails before a bootstrap. Call after {@link #prepare}. */
-    void checkNetwork() throws StartException, InterruptedException {
-        // Skip the check after an import or conversion, which has made it. This process may now hold some ports.
-        if (checked) {
-            return;
-        }
+    /** Runs the start's checks, so that a mistake fails before a bootstrap. Call after {@link #prepare}. */
+    StartChecks check() throws StartException, InterruptedException {
         try {
+            // After an import or conversion, which has checked the ports, this process may hold some of them.
+            if (!checked) {
+                Preflight.generateFiles(config);
+                Preflight.checkListeners(config);
+            }
+            List<TlsFile> files = TlsFile.of(config);
             boolean bootstraps = DirState.inspect(dir).identity() == null
                     || config.core().cluster().forceNew();
-            boolean loadsTls = bootstraps && !TlsFile.of(config).isEmpty();
-            if (loadsTls) {
-                warmUp.await();
+            // Parsing TLS files must wait for Netty to load, so a restart leaves that to its listeners.
+            if (files.isEmpty() || (!bootstraps && files.stream().map(TlsFile::path).allMatch(Files::isReadable))) {
+                return checks.runAllBut(StartChecks.Kind.TLS);
             }
-            Preflight.checkNetwork(config, loadsTls);
+            warmUp.await();
+            return checks.runAllBut();
         } catch (IOException | IllegalArgumentException e) {
             throw new StartException(ErrorText.of(e), e);
         }

@@ -1,0 +1,123 @@
+package io.garboard.server.wiring;
+
+import io.garboard.proxy.tls.TlsFileException;
+import io.garboard.proxy.tls.PeerTls;
+import io.garboard.proxy.tls.ReloadingTls;
+import io.garboard.proxy.tls.PeerTlsConfig;
+import io.garboard.proxy.tls.TlsConfig;
+import io.garboard.server.plugin.BackendCatalog;
+import io.garboard.core.member.state.MemberConfig;
+import io.garboard.server.config.ConfigException;
+import io.garboard.server.launch.StartException;
+import io.garboard.encryption.config.EncryptionConfig;
+import io.garboard.encryption.config.KeyServiceCatalog;
+import io.garboard.server.config.ServerConfig;
+import io.garboard.core.wal.WalIdentity;
+import java.util.Objects;
+import java.io.IOException;
+import java.util.List;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The checks that a start makes of its configuration, and what they have read. A start, an import, {@code garboard
+ * preflight} and {@link NextStartCheck} all run this list. No check changes a file or calls a key service.
+ */
+final class StartChecks {
+
+    /** In the order in which they run. */
+    enum Kind {
+        SETTINGS,
+        TLS,
+        PLUGINS,
+        ENCRYPTION,
+        BACKUP
+    }
+
+    static final WalIdentity ANY_MEMBER = new WalIdentity(1, 1);
+
+    private final ServerConfig config;
+    private @Nullable ConfiguredBackends backends;
+    private KeyServiceCatalog keyServices = new KeyServiceCatalog(List.of());
+    private @Nullable EncryptionConfig encryption;
+    private @Nullable BackupWiring backup;
+
+    StartChecks(ServerConfig config) {
+        this.config = config;
+    }
+
+    /** Runs every check but the given ones. The caller must close {@link #backup}. */
+    StartChecks runAllBut(Kind... skipped) throws IOException {
+        for (Kind kind : Kind.values()) {
+            if (!List.of(skipped).contains(kind)) {
+                run(kind);
+            }
+        }
+        return this;
+    }
+
+    StartChecks run(Kind kind) throws IOException {
+        try {
+            switch (kind) {
+                case SETTINGS -> member(config);
+                case TLS -> loadTls();
+                case PLUGINS -> backends();
+                case ENCRYPTION -> {
+                    keyServices = EncryptionWiring.keyServices(config.encryptionConfig(), config.pluginDir());
+                    encryption = EncryptionWiring.read(
+                            config.encryptionConfig(), keyServices, config.core().kubernetes());
+                }
+                case BACKUP -> backup = BackupWiring.open(config.backupConfig(), config.pluginDir());
+            }
+            return this;
+        } catch (StartException | ConfigException | IllegalArgumentException e) {
+            throw new IOException(e.getMessage(), e);
+        }
+    }
+
+    static MemberConfig member(ServerConfig config) {
+        return config.core().member(ANY_MEMBER, config.core().cluster(), config.dataDir());
+    }
+
+    /** Loads the plug-ins at the first call. */
+    ConfiguredBackends backends() throws ConfigException {
+        if (backends == null) {
+            backends = ConfiguredBackends.of(config, BackendCatalog.load(config.pluginDir()));
+        }
+        return backends;
+    }
+
+    KeyServiceCatalog keyServices() {
+        return keyServices;
+    }
+
+    @Nullable
+    EncryptionConfig encryption() {
+        return encryption;
+    }
+
+    BackupWiring backup() {
+        return Objects.requireNonNull(backup);
+    }
+
+    /** Names the flag of an invalid file in the error. */
+    private void loadTls() throws IOException {
+        TlsConfig clients = config.proxy().api().tls();
+        PeerTlsConfig peers = config.proxy().peers(ANY_MEMBER).tls();
+        try {
+            if (clients != null) {
+                var unused = new ReloadingTls(clients);
+            }
+            if (peers != null) {
+                var unused = new PeerTls(peers);
+            }
+        } catch (TlsFileException e) {
+            String flags = TlsFile.of(config).stream()
+                    .filter(file -> e.concerns(file.path()))
+                    .map(TlsFile::flag)
+                    .distinct()
+                    .collect(Collectors.joining(", "));
+            throw flags.isEmpty() ? e : new IOException(flags + ": " + e.getMessage(), e);
+        }
+    }
+}
