@@ -1,5 +1,6 @@
 package io.garboard.proxy;
 
+import io.garboard.core.service.MetricNames;
 import io.garboard.config.ListenUrl;
 import io.garboard.core.service.KubernetesPrefixes;
 import io.garboard.core.service.KvService;
@@ -127,7 +128,7 @@ public final class ProxyServer {
         this.listeners = new Listeners(
                 config, member.heap(), loops, grpc, config.jsonGateway() ? gateway : null, http, pages, timer);
         listeners.clients().register(meters);
-        Gauge.builder("garboard_certificate_expiry_timestamp_seconds", listeners, Listeners::certificateExpirySeconds)
+        Gauge.builder(MetricNames.CERTIFICATE_EXPIRY, listeners, Listeners::certificateExpirySeconds)
                 .description("When the certificate that clients see expires; 0 if there is none.")
                 .register(metrics.meters());
     }

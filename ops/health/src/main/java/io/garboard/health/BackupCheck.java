@@ -1,5 +1,6 @@
 package io.garboard.health;
 
+import io.garboard.core.service.MetricNames;
 import io.garboard.console.wire.MemberHealth;
 import io.garboard.core.service.MemberReport;
 import java.time.Duration;
@@ -14,8 +15,6 @@ import java.util.function.Supplier;
 
 /** Reports overdue backups and restore tests, based on the health report of the member that writes the backups. */
 public final class BackupCheck implements Check {
-    private static final String SAVED = "garboard_backup_saved_timestamp_seconds";
-    private static final String PROVEN = "garboard_backup_proven_timestamp_seconds";
     private static final Duration UNSAVED_MAX = Duration.ofMinutes(15);
     private static final Duration UNPROVEN_MAX = Duration.ofDays(2);
 
@@ -38,9 +37,9 @@ public final class BackupCheck implements Check {
 
     public MemberHealth.Builder own() {
         return MemberHealth.newBuilder()
-                .setBackupSavedMillis((long) (metrics.value(SAVED) * 1e3))
-                .setBackupSavedRevision((long) metrics.value("garboard_backup_saved_revision"))
-                .setBackupProvenMillis((long) (metrics.value(PROVEN) * 1e3));
+                .setBackupSavedMillis((long) (metrics.value(MetricNames.BACKUP_SAVED) * 1e3))
+                .setBackupSavedRevision((long) metrics.value(MetricNames.BACKUP_SAVED_REVISION))
+                .setBackupProvenMillis((long) (metrics.value(MetricNames.BACKUP_PROVEN) * 1e3));
     }
 
     /** Returns the backup writer's last report, even after that member has stopped reporting. Thread-safe. */
@@ -58,7 +57,7 @@ public final class BackupCheck implements Check {
                 .orElse(writer);
         writer = known;
         // Skip the check while a member has not reported its health: it may be the backup writer.
-        if (metrics.series(SAVED).isEmpty()
+        if (metrics.series(MetricNames.BACKUP_SAVED).isEmpty()
                 || all.stream().anyMatch(report -> report.health().isEmpty())) {
             return;
         }
@@ -68,7 +67,7 @@ public final class BackupCheck implements Check {
                     saved == 0
                             ? "No member reports a backup"
                             : "No member reports a backup after " + Instant.ofEpochSecond(saved / 1000)));
-        } else if (!metrics.series(PROVEN).isEmpty() && isOlder(known.getBackupProvenMillis(), UNPROVEN_MAX)) {
+        } else if (!metrics.series(MetricNames.BACKUP_PROVEN).isEmpty() && isOlder(known.getBackupProvenMillis(), UNPROVEN_MAX)) {
             found.accept(ProblemCode.BACKUP_UNPROVEN.of("No restore test has passed in the last two days"));
         }
     }

@@ -1,5 +1,6 @@
 package io.garboard.health;
 
+import io.garboard.core.service.MetricNames;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -19,47 +20,47 @@ public final class MetricCheck implements Check {
     private record Rule(String metric, @Nullable Increase increase, int limit, Problem problem) {}
 
     private final List<Rule> rules = List.of(
-            gauge("garboard_log_repaired", 0, ProblemCode.WAL_DAMAGED.of("The WAL was corrupt at startup")),
-            gauge("garboard_log_lacks_entries", 0, ProblemCode.WAL_DAMAGED.of("The WAL has lost entries")),
-            gauge("garboard_engine_damaged_rows", 0, ProblemCode.BACKEND_DAMAGED.of("The backend has corrupt rows")),
+            gauge(MetricNames.WAL_REPAIRED, 0, ProblemCode.WAL_DAMAGED.of("The WAL was corrupt at startup")),
+            gauge(MetricNames.WAL_LACKS_ENTRIES, 0, ProblemCode.WAL_DAMAGED.of("The WAL has lost entries")),
+            gauge(MetricNames.DAMAGED_ROWS, 0, ProblemCode.BACKEND_DAMAGED.of("The backend has corrupt rows")),
             gauge(
-                    "garboard_engine_replaced",
+                    MetricNames.BACKEND_REPLACED,
                     0,
                     ProblemCode.BACKEND_DAMAGED.of("The backend was corrupt, and was set aside to be rebuilt")),
             gauge(
-                    "garboard_encryption_unreadable_rows",
+                    MetricNames.UNREADABLE_ROWS,
                     0,
                     ProblemCode.VALUES_UNREADABLE.of("Some encrypted values cannot be decrypted")),
             gauge(
-                    "garboard_encryption_epochs_in_use",
+                    MetricNames.EPOCHS_IN_USE,
                     5,
                     ProblemCode.DATA_KEYS_PILE_UP.of("More than five data keys are in use")),
             gauge(
-                    "garboard_backup_unreadable_files",
+                    MetricNames.BACKUP_UNREADABLE_FILES,
                     0,
                     ProblemCode.BACKUP_UNREADABLE.of("Some backup files need a key that was retired")),
-            gauge("garboard_kept_copies", 0, ProblemCode.DATA_SET_ASIDE.of("Data was set aside, and takes disk space")),
+            gauge(MetricNames.KEPT_COPIES, 0, ProblemCode.DATA_SET_ASIDE.of("Data was set aside, and takes disk space")),
             gauge(
-                    "etcd_debugging_mvcc_slow_watcher_total",
+                    MetricNames.SLOW_WATCHERS,
                     0,
                     ProblemCode.WATCHERS_LAGGING.of("Watchers do not keep up with the writes")),
             counter(
-                    "etcd_server_slow_read_indexes_total",
+                    MetricNames.SLOW_READ_INDEXES,
                     Duration.ofMinutes(5),
                     5,
                     ProblemCode.READS_SLOW.of("Reads wait long for the leader")),
             counter(
-                    "etcd_server_slow_apply_total",
+                    MetricNames.SLOW_APPLIES,
                     Duration.ofMinutes(5),
                     5,
                     ProblemCode.APPLIES_SLOW.of("Writes are applied slowly")),
             counter(
-                    "garboard_backup_failed_tests_total",
+                    MetricNames.BACKUP_FAILED_TESTS,
                     Duration.ofHours(1),
                     0,
                     ProblemCode.BACKUP_DIFFERS.of("A restore test has failed")),
             counter(
-                    "garboard_backup_gaps_total",
+                    MetricNames.BACKUP_GAPS,
                     Duration.ofHours(1),
                     0,
                     ProblemCode.BACKUP_GAP.of("Some revisions are in no backup")));
@@ -94,19 +95,19 @@ public final class MetricCheck implements Check {
                 found.accept(rule.problem);
             }
         }
-        if (isNearlyFull("garboard_quota_used_bytes", "etcd_server_quota_backend_bytes")) {
+        if (isNearlyFull(MetricNames.QUOTA_USED, MetricNames.QUOTA)) {
             found.accept(ProblemCode.QUOTA_NEARLY_FULL.of("The store uses over 80 % of its quota"));
         }
-        if (isNearlyFull("garboard_index_heap_bytes", "garboard_index_heap_limit_bytes")) {
-            long mebibytes = (long) metrics.value("garboard_suggested_memory_limit_bytes") >> 20;
+        if (isNearlyFull(MetricNames.INDEX_HEAP, MetricNames.INDEX_HEAP_LIMIT)) {
+            long mebibytes = (long) metrics.value(MetricNames.SUGGESTED_MEMORY_LIMIT) >> 20;
             found.accept(ProblemCode.MEMORY_NEARLY_FULL.of(
                     "Keys and leases nearly fill the heap: they need a memory limit of " + mebibytes + "Mi"));
         }
-        raised("garboard_tls_reload_failed", "use")
+        raised(MetricNames.TLS_RELOAD_FAILED, "use")
                 .forEach(use -> found.accept(ProblemCode.TLS_RELOAD_FAILED
                         .of("The changed " + use + " TLS files cannot be used")
                         .about(use)));
-        metrics.series("garboard_tls_expiry_timestamp_seconds")
+        metrics.series(MetricNames.TLS_EXPIRY)
                 .forEach((labels, seconds) -> checkExpiry(labels, Instant.ofEpochSecond(seconds.longValue()), found));
     }
 

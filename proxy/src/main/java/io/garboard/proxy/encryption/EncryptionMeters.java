@@ -1,5 +1,6 @@
 package io.garboard.proxy.encryption;
 
+import io.garboard.core.service.MetricNames;
 import io.garboard.core.command.EncryptionState;
 import io.garboard.core.service.EncryptionService;
 import io.garboard.encryption.cipher.DecryptedValueCache;
@@ -33,26 +34,26 @@ public final class EncryptionMeters {
         operation(metrics, "encrypt", "failed", EncryptionMetrics::encryptionFailures);
         operation(metrics, "decrypt", "failed", EncryptionMetrics::decryptionFailures);
         operation(metrics, "any", "no_key", EncryptionMetrics::keysMissing);
-        state(core, "enabled", "Whether values are encrypted.", s -> s.getSecretPrefixesCount() > 0 ? 1 : 0);
+        state(core, MetricNames.ENCRYPTION_ENABLED, "Whether values are encrypted.", s -> s.getSecretPrefixesCount() > 0 ? 1 : 0);
         state(
                 core,
-                "walk_revisions_left",
+                "garboard_encryption_walk_revisions_left",
                 "Revisions whose values may still be unencrypted, or encrypted with an old data key.",
                 EncryptionMetrics::revisionsLeft);
-        state(core, "walk_rewritten", "Rows rewritten by the current or last re-encryption.", s -> s.getReencryption()
+        state(core, "garboard_encryption_walk_rewritten", "Rows rewritten by the current or last re-encryption.", s -> s.getReencryption()
                 .getRewritten());
-        state(core, "unreadable_rows", "Rows that the re-encryption could not decrypt.", s -> s.getReencryption()
+        state(core, MetricNames.UNREADABLE_ROWS, "Rows that the re-encryption could not decrypt.", s -> s.getReencryption()
                 .getUnreadable());
         lookUps(encryption.cache(), "hit", DecryptedValueCache::hits);
         lookUps(encryption.cache(), "miss", DecryptedValueCache::misses);
         gauge(
                 encryption.cache(),
-                "opened_values_bytes",
+                "garboard_encryption_opened_values_bytes",
                 "Memory used by the cache of decrypted values.",
                 DecryptedValueCache::usedBytes);
         gauge(
                 encryption,
-                "open_epochs",
+                "garboard_encryption_open_epochs",
                 "Data keys that are unwrapped in this member's memory.",
                 MemberEncryption::unwrappedEpochs);
     }
@@ -71,17 +72,17 @@ public final class EncryptionMeters {
     public void bind(KeyringUnwrapper unwrapper) {
         gauge(
                 unwrapper,
-                "key_service_up",
+                "garboard_encryption_key_service_up",
                 "Whether the last call to the key service succeeded.",
                 u -> u.serviceStatus().failure().isEmpty() && u.unwrapFailure().isEmpty() ? 1 : 0);
         gauge(
                 unwrapper,
-                "key_service_seconds_since_answer",
+                "garboard_encryption_key_service_seconds_since_answer",
                 "Seconds since the last successful call to the key service.",
                 u -> u.serviceStatus().millisSinceSuccess().isPresent()
                         ? u.serviceStatus().millisSinceSuccess().getAsLong() / 1e3
                         : Double.NaN);
-        gauge(unwrapper, "epochs_in_use", "Data keys that stored values may need.", EncryptionMeters::epochsInUse);
+        gauge(unwrapper, MetricNames.EPOCHS_IN_USE, "Data keys that stored values may need.", EncryptionMeters::epochsInUse);
     }
 
     private static double epochsInUse(KeyringUnwrapper unwrapper) {
@@ -109,7 +110,7 @@ public final class EncryptionMeters {
     }
 
     private <T> void gauge(T source, String name, String help, ToDoubleFunction<T> value) {
-        Gauge.builder("garboard_encryption_" + name, source, value)
+        Gauge.builder(name, source, value)
                 .description(help)
                 .strongReference(true)
                 .register(registry);

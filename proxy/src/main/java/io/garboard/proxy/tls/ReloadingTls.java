@@ -1,5 +1,6 @@
 package io.garboard.proxy.tls;
 
+import io.garboard.core.service.MetricNames;
 import com.linecorp.armeria.common.TlsKeyPair;
 import com.linecorp.armeria.common.TlsProvider;
 import com.linecorp.armeria.server.ServerBuilder;
@@ -108,7 +109,7 @@ public final class ReloadingTls implements TlsProvider {
     /** Registers gauges for expiry and reload failures, labelled with the files' {@code use}, such as "peer". */
     public void register(MeterRegistry registry, String use) {
         Gauge.builder(
-                        "garboard_tls_reload_failed",
+                        MetricNames.TLS_RELOAD_FAILED,
                         () -> identity.hasFailed() || trusted.hasFailed() || revoked.hasFailed() ? 1 : 0)
                 .description("1 while changed TLS files cannot be used and the old ones stay in use.")
                 .tag("use", use)
@@ -126,7 +127,7 @@ public final class ReloadingTls implements TlsProvider {
     }
 
     private static void registerExpiry(MeterRegistry registry, String use, String file, Supplier<Number> seconds) {
-        Gauge.builder("garboard_tls_expiry_timestamp_seconds", seconds)
+        Gauge.builder(MetricNames.TLS_EXPIRY, seconds)
                 .description("When the first certificate of a TLS file expires.")
                 .tags("use", use, "file", file)
                 .register(registry);

@@ -1,5 +1,6 @@
 package io.garboard.server.wiring;
 
+import io.garboard.core.service.MetricNames;
 import io.garboard.backup.BackupConfig;
 import io.garboard.backup.BackupProviders;
 import io.garboard.backup.BackupTask;
@@ -156,13 +157,13 @@ final class BackupWiring implements AutoCloseable {
         gauge(
                 metrics,
                 task,
-                "garboard_backup_saved_revision",
+                MetricNames.BACKUP_SAVED_REVISION,
                 BackupTask::savedRevision,
                 "The revision up to which this member has saved backups; 0 if another member saves them.");
         gauge(
                 metrics,
                 task,
-                "garboard_backup_saved_timestamp_seconds",
+                MetricNames.BACKUP_SAVED,
                 saved -> saved.savedMillis() / 1e3,
                 "The latest time that the backups can restore; 0 if another member saves them.");
         gauge(
@@ -174,7 +175,7 @@ final class BackupWiring implements AutoCloseable {
         gauge(
                 metrics,
                 task,
-                "garboard_backup_unreadable_files",
+                MetricNames.BACKUP_UNREADABLE_FILES,
                 BackupTask::unreadableFiles,
                 "Sampled files in the store that cannot be decrypted because a key is gone.");
         gauge(
@@ -192,13 +193,13 @@ final class BackupWiring implements AutoCloseable {
         counter(
                 metrics,
                 task,
-                "garboard_backup_failed_tests_total",
+                MetricNames.BACKUP_FAILED_TESTS,
                 BackupTask::failedTests,
                 "Restore tests that failed, or whose result differed from the member's data.");
         counter(
                 metrics,
                 task,
-                "garboard_backup_gaps_total",
+                MetricNames.BACKUP_GAPS,
                 BackupTask::gaps,
                 "How often changes went missing, because the store was down for too long, or files or their key were lost.");
     }
@@ -211,7 +212,7 @@ final class BackupWiring implements AutoCloseable {
         gauge(
                 metrics,
                 task,
-                "garboard_backup_proven_timestamp_seconds",
+                MetricNames.BACKUP_PROVEN,
                 saved -> saved.provenMillis() / 1e3,
                 "The time of the last successful restore test; 0 if another member saves the backups.");
     }

@@ -1,5 +1,6 @@
 package io.garboard.server.wiring;
 
+import io.garboard.core.service.MetricNames;
 import io.garboard.core.datadir.DataDir;
 import io.garboard.core.datadir.KeptCopy;
 import io.garboard.core.task.ProcessThreads;
@@ -76,7 +77,7 @@ public final class KeptCopiesMonitor implements AutoCloseable {
     }
 
     void register(MetricsRegistry metrics) {
-        Gauge.builder("garboard_kept_copies", () -> copies.size())
+        Gauge.builder(MetricNames.KEPT_COPIES, () -> copies.size())
                 .description("Copies of data that was set aside; garboard inspect and the log say where they are.")
                 .register(metrics.meters());
         Gauge.builder("garboard_kept_copies_bytes", () -> bytes)

@@ -1,5 +1,6 @@
 package io.garboard.core.service;
 
+import io.garboard.core.service.MetricNames;
 /**
  * A member's metrics, with etcd's names and types, so some names that end in {@code _total} are gauges. Metrics that
  * etcd does not have begin with {@code garboard_}.
@@ -21,10 +22,10 @@ public enum MemberMetric {
             Type.GAUGE,
             "etcd_server_snapshot_apply_in_progress_total",
             "1 while the leader's snapshot is being received or installed."),
-    SLOW_APPLIES(Type.COUNTER, "etcd_server_slow_apply_total", "Slow apply requests."),
-    SLOW_READ_INDEXES(Type.COUNTER, "etcd_server_slow_read_indexes_total", "Slow pending read indexes."),
+    SLOW_APPLIES(Type.COUNTER, MetricNames.SLOW_APPLIES, "Slow apply requests."),
+    SLOW_READ_INDEXES(Type.COUNTER, MetricNames.SLOW_READ_INDEXES, "Slow pending read indexes."),
     READ_INDEXES_FAILED(Type.COUNTER, "etcd_server_read_indexes_failed_total", "Failed read indexes seen."),
-    QUOTA_BYTES(Type.GAUGE, "etcd_server_quota_backend_bytes", "The current storage quota."),
+    QUOTA_BYTES(Type.GAUGE, MetricNames.QUOTA, "The current storage quota."),
     CURRENT_REVISION(Type.GAUGE, "etcd_debugging_mvcc_current_revision", "The current revision."),
     /** The revision of the last compaction; -1 before the first one, as in etcd. */
     COMPACT_REVISION(Type.GAUGE, "etcd_debugging_mvcc_compact_revision", "The last compaction's revision."),
@@ -39,7 +40,7 @@ public enum MemberMetric {
     AUTH_REVISION(Type.GAUGE, "etcd_debugging_auth_revision", "The current revision of users and roles."),
     WATCH_STREAMS(Type.GAUGE, "etcd_debugging_mvcc_watch_stream_total", "Watch streams."),
     WATCHERS(Type.GAUGE, "etcd_debugging_mvcc_watcher_total", "Watchers."),
-    SLOW_WATCHERS(Type.GAUGE, "etcd_debugging_mvcc_slow_watcher_total", "Unsynced watchers."),
+    SLOW_WATCHERS(Type.GAUGE, MetricNames.SLOW_WATCHERS, "Unsynced watchers."),
     EVENTS(Type.COUNTER, "etcd_debugging_mvcc_events_total", "Events sent by this member."),
     PENDING_EVENTS(Type.GAUGE, "etcd_debugging_mvcc_pending_events_total", "Events waiting to be sent."),
     DB_TOTAL_SIZE_BYTES(Type.GAUGE, "etcd_mvcc_db_total_size_in_bytes", "Space allocated on disk."),
@@ -52,29 +53,29 @@ public enum MemberMetric {
     LEASES_EXPIRED(Type.COUNTER, "etcd_debugging_server_lease_expired_total", "Leases expired."),
     QUOTA_HISTORY_BYTES(
             Type.GAUGE, "garboard_quota_history_bytes", "About how much of the used quota a compaction would free."),
-    QUOTA_USED_BYTES(Type.GAUGE, "garboard_quota_used_bytes", "Bytes of rows that count against the quota."),
-    INDEX_HEAP_BYTES(Type.GAUGE, "garboard_index_heap_bytes", "Estimated heap taken by the key index and the leases."),
+    QUOTA_USED_BYTES(Type.GAUGE, MetricNames.QUOTA_USED, "Bytes of rows that count against the quota."),
+    INDEX_HEAP_BYTES(Type.GAUGE, MetricNames.INDEX_HEAP, "Estimated heap taken by the key index and the leases."),
     INDEX_HEAP_LIMIT_BYTES(
-            Type.GAUGE, "garboard_index_heap_limit_bytes", "Heap use of the key index at which writes are refused."),
+            Type.GAUGE, MetricNames.INDEX_HEAP_LIMIT, "Heap use of the key index at which writes are refused."),
     SUGGESTED_MEMORY_BYTES(
             Type.GAUGE,
-            "garboard_suggested_memory_limit_bytes",
+            MetricNames.SUGGESTED_MEMORY_LIMIT,
             "Suggested container memory limit, with room for twice the current keys."),
     WAL_STALLED(Type.GAUGE, "garboard_wal_stalled", "1 while a WAL fsync takes longer than an election timeout."),
     APPLY_STALLED(Type.GAUGE, "garboard_apply_stalled", "1 while the backend accepts no writes."),
     ENGINE_REBUILDING(Type.GAUGE, "garboard_engine_rebuilding", "1 while a corrupt backend is being rebuilt."),
     ENGINE_REPLACED(
             Type.GAUGE,
-            "garboard_engine_replaced",
+            MetricNames.BACKEND_REPLACED,
             "1 if the backend was corrupt when this process started, and was rebuilt."),
     ENGINE_DAMAGED_ROWS(
             Type.GAUGE,
-            "garboard_engine_damaged_rows",
+            MetricNames.DAMAGED_ROWS,
             "Corrupt rows found by the last full scan of the backend, in a single-member cluster."),
-    LOG_REPAIRED(Type.GAUGE, "garboard_log_repaired", "1 if the WAL was corrupt when this process started."),
+    LOG_REPAIRED(Type.GAUGE, MetricNames.WAL_REPAIRED, "1 if the WAL was corrupt when this process started."),
     LOG_LACKS_ENTRIES(
             Type.GAUGE,
-            "garboard_log_lacks_entries",
+            MetricNames.WAL_LACKS_ENTRIES,
             "1 while WAL entries that the disk lost have yet to be recovered from peers.");
 
     public enum Type {

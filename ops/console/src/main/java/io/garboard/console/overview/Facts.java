@@ -1,5 +1,6 @@
 package io.garboard.console.overview;
 
+import io.garboard.core.service.MetricNames;
 import io.garboard.console.wire.MemberHealth;
 import io.garboard.console.wire.OverviewResponse;
 import io.garboard.health.MetricReader;
@@ -14,9 +15,9 @@ public record Facts(
     void addTo(OverviewResponse.Builder overview, int alarms, long voters, long reachable) {
         MemberHealth writer = backupWriter.get();
         overview.setBackupSavedMillis(writer.getBackupSavedMillis())
-                .setEncrypted(metrics.value("garboard_encryption_enabled") == 1)
-                .setQuotaUsedBytes((long) metrics.value("garboard_quota_used_bytes"))
-                .setQuotaBytes((long) metrics.value("etcd_server_quota_backend_bytes"));
+                .setEncrypted(metrics.value(MetricNames.ENCRYPTION_ENABLED) == 1)
+                .setQuotaUsedBytes((long) metrics.value(MetricNames.QUOTA_USED))
+                .setQuotaBytes((long) metrics.value(MetricNames.QUOTA));
         if (reachable < voters) {
             add(
                     overview,
@@ -24,7 +25,7 @@ public record Facts(
                     reachable + " of " + voters + " voters are reachable; quorum is " + (voters / 2 + 1));
         }
         add(overview, "backup", backup(writer));
-        long keys = (long) metrics.value("garboard_encryption_epochs_in_use");
+        long keys = (long) metrics.value(MetricNames.EPOCHS_IN_USE);
         add(
                 overview,
                 "encryption",
@@ -39,7 +40,7 @@ public record Facts(
                                 ? "of a quota of " + (overview.getQuotaBytes() >> 20) + " MiB"
                                 : "with no quota"));
         add(overview, "alarms", alarms == 0 ? "none" : alarms + " raised");
-        long expiry = (long) metrics.value("garboard_certificate_expiry_timestamp_seconds");
+        long expiry = (long) metrics.value(MetricNames.CERTIFICATE_EXPIRY);
         if (expiry > 0) {
             add(overview, "certificates", "the one that clients see is valid until " + Instant.ofEpochSecond(expiry));
         }
