@@ -1,5 +1,6 @@
 package io.garboard.server.architecture;
 
+import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.nameMatching;
 import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
@@ -204,8 +205,9 @@ class ModuleArrowRules {
             .that()
             .resideOutsideOfPackages(PROXY, CLIENT, ETCD_PROXY, KMS_PLUGIN_CLIENT, "io.garboard.bench..")
             .should()
-            .dependOnClassesThat()
-            .resideInAnyPackage("com.linecorp.armeria..", "io.netty..");
+            .dependOnClassesThat(resideInAnyPackage("com.linecorp.armeria..", "io.netty..")
+                    // These only parse and compare addresses.
+                    .and(not(nameMatching(".*\\.(NetUtil|IpSubnetFilterRule|IpFilterRuleType)"))));
 
     @ArchTest
     static final ArchRule theProxyKnowsNoStorage = noClasses()
