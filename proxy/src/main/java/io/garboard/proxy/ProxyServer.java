@@ -1,10 +1,10 @@
 package io.garboard.proxy;
 
-import io.garboard.core.service.MetricNames;
 import io.garboard.config.ListenUrl;
 import io.garboard.core.service.KubernetesPrefixes;
 import io.garboard.core.service.KvService;
 import io.garboard.core.service.Member;
+import io.garboard.core.service.MetricNames;
 import io.garboard.core.task.ProcessThreads;
 import io.garboard.encryption.member.KeyringAdminService;
 import io.garboard.encryption.member.MemberEncryption;

@@ -2,9 +2,9 @@ package io.garboard.backup;
 
 import com.google.protobuf.ByteString;
 import io.garboard.config.ErrorText;
-import io.garboard.core.backup.Restore;
-import io.garboard.core.backup.SavedState;
-import io.garboard.core.backup.Workspace;
+import io.garboard.core.restore.Restore;
+import io.garboard.core.restore.SavedState;
+import io.garboard.core.restore.Workspace;
 import io.garboard.core.task.HeapBudget;
 import io.garboard.core.task.ProcessThreads;
 import io.garboard.core.task.Worker;

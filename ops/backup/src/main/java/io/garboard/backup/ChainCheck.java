@@ -2,9 +2,9 @@ package io.garboard.backup;
 
 import com.google.protobuf.ByteString;
 import io.garboard.core.backup.LineageStore;
-import io.garboard.core.backup.SavedState;
 import io.garboard.core.command.BackupLineage;
 import io.garboard.core.command.BackupTimeline;
+import io.garboard.core.restore.SavedState;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 

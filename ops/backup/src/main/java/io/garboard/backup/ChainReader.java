@@ -1,11 +1,11 @@
 package io.garboard.backup;
 
-import io.garboard.core.backup.KeyHistory;
-import io.garboard.core.backup.Restore;
-import io.garboard.core.backup.SavedState;
-import io.garboard.core.backup.SurvivingRows;
-import io.garboard.core.backup.Workspace;
 import io.garboard.core.command.EncryptionState;
+import io.garboard.core.restore.KeyHistory;
+import io.garboard.core.restore.Restore;
+import io.garboard.core.restore.SavedState;
+import io.garboard.core.restore.SurvivingRows;
+import io.garboard.core.restore.Workspace;
 import io.garboard.encryption.member.RestoredEncryption;
 import io.garboard.spi.backup.BackupStore;
 import io.garboard.spi.storage.StateMachineStorage;

@@ -2,9 +2,9 @@ package io.garboard.backup;
 
 import com.google.protobuf.ByteString;
 import io.garboard.bolt.BoltSieve;
-import io.garboard.core.backup.SavedState;
-import io.garboard.core.backup.SievedFile;
-import io.garboard.core.backup.Workspace;
+import io.garboard.core.restore.SavedState;
+import io.garboard.core.restore.SievedFile;
+import io.garboard.core.restore.Workspace;
 import io.garboard.spi.backup.BackupStore;
 import java.io.IOException;
 import java.io.UncheckedIOException;

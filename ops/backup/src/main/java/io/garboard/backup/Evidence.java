@@ -1,6 +1,6 @@
 package io.garboard.backup;
 
-import io.garboard.core.backup.Workspace.NoSpaceException;
+import io.garboard.core.restore.Workspace.NoSpaceException;
 import io.garboard.encryption.config.KeyServices;
 import io.garboard.spi.backup.BackupStore;
 import io.garboard.spi.encryption.KeyServiceException;

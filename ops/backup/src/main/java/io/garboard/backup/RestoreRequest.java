@@ -12,7 +12,11 @@ import org.jspecify.annotations.Nullable;
  * @param clusterId null for any cluster
  * @param timeline a timeline of the wanted lineage; null for any that is not replaced
  */
-public record RestoreRequest(RestoreTarget target, @Nullable Long clusterId, @Nullable String timeline, Shortfall shortfall) {
+public record RestoreRequest(
+        RestoreTarget target,
+        @Nullable Long clusterId,
+        @Nullable String timeline,
+        Shortfall shortfall) {
 
     /** What to do if the backups that can be read may end before the wanted state. */
     public enum Shortfall {

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.garboard.bolt.BoltSieve;
-import io.garboard.core.backup.KeyHistory;
+import io.garboard.core.restore.KeyHistory;
 import io.garboard.spi.backup.BackupStore;
 import java.io.FilterInputStream;
 import java.io.IOException;

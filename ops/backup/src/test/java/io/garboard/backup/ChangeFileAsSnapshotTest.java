@@ -3,7 +3,7 @@ package io.garboard.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.garboard.core.backup.SavedState;
+import io.garboard.core.restore.SavedState;
 import io.garboard.spi.backup.BackupStore;
 import java.io.InputStream;
 import java.nio.file.Files;

@@ -3,8 +3,8 @@ package io.garboard.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.garboard.core.backup.Restore;
-import io.garboard.core.backup.Workspace;
+import io.garboard.core.restore.Restore;
+import io.garboard.core.restore.Workspace;
 import io.garboard.core.service.Responses;
 import io.garboard.encryption.cipher.ValueCipher;
 import io.garboard.etcd.mvcc.KeyValue;

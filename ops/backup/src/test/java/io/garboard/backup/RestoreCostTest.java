@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import io.garboard.core.backup.Workspace;
+import io.garboard.core.restore.Workspace;
 import io.garboard.core.storage.InMemoryStorage;
 import io.garboard.core.storage.Tables;
 import io.garboard.etcd.rpc.CompactionRequest;

@@ -1,8 +1,8 @@
 package io.garboard.health;
 
-import io.garboard.core.service.MetricNames;
 import io.garboard.console.wire.MemberHealth;
 import io.garboard.core.service.MemberReport;
+import io.garboard.core.service.MetricNames;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -67,7 +67,8 @@ public final class BackupCheck implements Check {
                     saved == 0
                             ? "No member reports a backup"
                             : "No member reports a backup after " + Instant.ofEpochSecond(saved / 1000)));
-        } else if (!metrics.series(MetricNames.BACKUP_PROVEN).isEmpty() && isOlder(known.getBackupProvenMillis(), UNPROVEN_MAX)) {
+        } else if (!metrics.series(MetricNames.BACKUP_PROVEN).isEmpty()
+                && isOlder(known.getBackupProvenMillis(), UNPROVEN_MAX)) {
             found.accept(ProblemCode.BACKUP_UNPROVEN.of("No restore test has passed in the last two days"));
         }
     }

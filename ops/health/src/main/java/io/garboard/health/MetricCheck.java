@@ -39,7 +39,10 @@ public final class MetricCheck implements Check {
                     MetricNames.BACKUP_UNREADABLE_FILES,
                     0,
                     ProblemCode.BACKUP_UNREADABLE.of("Some backup files need a key that was retired")),
-            gauge(MetricNames.KEPT_COPIES, 0, ProblemCode.DATA_SET_ASIDE.of("Data was set aside, and takes disk space")),
+            gauge(
+                    MetricNames.KEPT_COPIES,
+                    0,
+                    ProblemCode.DATA_SET_ASIDE.of("Data was set aside, and takes disk space")),
             gauge(
                     MetricNames.SLOW_WATCHERS,
                     0,

@@ -1,8 +1,8 @@
 package io.garboard.proxy.encryption;
 
-import io.garboard.core.service.MetricNames;
 import io.garboard.core.command.EncryptionState;
 import io.garboard.core.service.EncryptionService;
+import io.garboard.core.service.MetricNames;
 import io.garboard.encryption.cipher.DecryptedValueCache;
 import io.garboard.encryption.keyring.KeyringUnwrapper;
 import io.garboard.encryption.keyring.UnwrappedKeyring;
@@ -34,16 +34,26 @@ public final class EncryptionMeters {
         operation(metrics, "encrypt", "failed", EncryptionMetrics::encryptionFailures);
         operation(metrics, "decrypt", "failed", EncryptionMetrics::decryptionFailures);
         operation(metrics, "any", "no_key", EncryptionMetrics::keysMissing);
-        state(core, MetricNames.ENCRYPTION_ENABLED, "Whether values are encrypted.", s -> s.getSecretPrefixesCount() > 0 ? 1 : 0);
+        state(
+                core,
+                MetricNames.ENCRYPTION_ENABLED,
+                "Whether values are encrypted.",
+                s -> s.getSecretPrefixesCount() > 0 ? 1 : 0);
         state(
                 core,
                 "garboard_encryption_walk_revisions_left",
                 "Revisions whose values may still be unencrypted, or encrypted with an old data key.",
                 EncryptionMetrics::revisionsLeft);
-        state(core, "garboard_encryption_walk_rewritten", "Rows rewritten by the current or last re-encryption.", s -> s.getReencryption()
-                .getRewritten());
-        state(core, MetricNames.UNREADABLE_ROWS, "Rows that the re-encryption could not decrypt.", s -> s.getReencryption()
-                .getUnreadable());
+        state(
+                core,
+                "garboard_encryption_walk_rewritten",
+                "Rows rewritten by the current or last re-encryption.",
+                s -> s.getReencryption().getRewritten());
+        state(
+                core,
+                MetricNames.UNREADABLE_ROWS,
+                "Rows that the re-encryption could not decrypt.",
+                s -> s.getReencryption().getUnreadable());
         lookUps(encryption.cache(), "hit", DecryptedValueCache::hits);
         lookUps(encryption.cache(), "miss", DecryptedValueCache::misses);
         gauge(
@@ -82,7 +92,11 @@ public final class EncryptionMeters {
                 u -> u.serviceStatus().millisSinceSuccess().isPresent()
                         ? u.serviceStatus().millisSinceSuccess().getAsLong() / 1e3
                         : Double.NaN);
-        gauge(unwrapper, MetricNames.EPOCHS_IN_USE, "Data keys that stored values may need.", EncryptionMeters::epochsInUse);
+        gauge(
+                unwrapper,
+                MetricNames.EPOCHS_IN_USE,
+                "Data keys that stored values may need.",
+                EncryptionMeters::epochsInUse);
     }
 
     private static double epochsInUse(KeyringUnwrapper unwrapper) {

@@ -53,7 +53,8 @@ public final class PemFile {
             throw new TlsFileException("cannot read " + path + ": " + e.getMessage(), e, path);
         }
         if (content.length > MAX_BYTES) {
-            throw new TlsFileException(path + " is larger than 32 MiB: check that it is a certificate, key or CRL", null, path);
+            throw new TlsFileException(
+                    path + " is larger than 32 MiB: check that it is a certificate, key or CRL", null, path);
         }
         return new PemFile(path, content);
     }
@@ -104,12 +105,15 @@ public final class PemFile {
                 throw new TlsFileException(
                         "certificate " + (found.size() + 1) + " in " + path
                                 + " is malformed: inspect it with openssl x509",
-                        e, path);
+                        e,
+                        path);
             }
         }
         if (found.isEmpty()) {
             throw new TlsFileException(
-                    "no certificate in " + path + " (expected: a PEM block BEGIN CERTIFICATE, not indented)", null, path);
+                    "no certificate in " + path + " (expected: a PEM block BEGIN CERTIFICATE, not indented)",
+                    null,
+                    path);
         }
         return List.copyOf(found);
     }
@@ -128,7 +132,8 @@ public final class PemFile {
                 }
             }
         } catch (CertificateException | CRLException e) {
-            throw new TlsFileException("no valid CRL in " + path + " (expected: DER, or PEM blocks BEGIN X509 CRL)", e, path);
+            throw new TlsFileException(
+                    "no valid CRL in " + path + " (expected: DER, or PEM blocks BEGIN X509 CRL)", e, path);
         }
         return serials;
     }
@@ -138,7 +143,9 @@ public final class PemFile {
         List<byte[]> blocks = blocks("PRIVATE KEY");
         if (blocks.isEmpty()) {
             throw new TlsFileException(
-                    "no private key in " + path + " (expected: a PEM block; are certificate and key swapped?)", null, path);
+                    "no private key in " + path + " (expected: a PEM block; are certificate and key swapped?)",
+                    null,
+                    path);
         }
         try {
             return KeyEncodings.privateKey(blocks.get(0));
@@ -146,7 +153,8 @@ public final class PemFile {
             throw new TlsFileException(
                     "cannot parse the private key in " + path
                             + " (expected: RSA, ECDSA on a named curve or Ed25519, as PKCS #8, PKCS #1 or SEC 1)",
-                    e, path);
+                    e,
+                    path);
         }
     }
 
@@ -155,14 +163,16 @@ public final class PemFile {
         List<byte[]> blocks = blocks("PUBLIC KEY");
         if (blocks.isEmpty()) {
             if (blocks("CERTIFICATE").isEmpty()) {
-                throw new TlsFileException("no public key in " + path + " (expected: a public key or certificate in PEM)", null, path);
+                throw new TlsFileException(
+                        "no public key in " + path + " (expected: a public key or certificate in PEM)", null, path);
             }
             return certificates().get(0).getPublicKey();
         }
         try {
             return KeyEncodings.publicKey(blocks.get(0));
         } catch (IOException | RuntimeException e) {
-            throw new TlsFileException("cannot parse the public key in " + path + " (expected: RSA, ECDSA or Ed25519)", e, path);
+            throw new TlsFileException(
+                    "cannot parse the public key in " + path + " (expected: RSA, ECDSA or Ed25519)", e, path);
         }
     }
 
@@ -198,7 +208,8 @@ public final class PemFile {
                 if (type.startsWith("ENCRYPTED")
                         || headers.stream()
                                 .anyMatch(each -> ((PemHeader) each).getValue().endsWith(",ENCRYPTED"))) {
-                    throw new TlsFileException("the key in " + path + " has a passphrase: remove it with openssl pkey", null, path);
+                    throw new TlsFileException(
+                            "the key in " + path + " has a passphrase: remove it with openssl pkey", null, path);
                 }
                 blocks.add(block.getContent());
             }
@@ -212,7 +223,9 @@ public final class PemFile {
         } catch (IOException | RuntimeException e) {
             // Without the cause, which may quote the file.
             throw new TlsFileException(
-                    path + " is truncated or malformed: a block lacks its BEGIN or END line, or is not base64", null, path);
+                    path + " is truncated or malformed: a block lacks its BEGIN or END line, or is not base64",
+                    null,
+                    path);
         }
     }
 }

@@ -122,7 +122,9 @@ public final class TlsEngine {
                 "a TLS handshake with " + config.certFile() + " and " + config.keyFile() + " fails ("
                         + cause.getMessage()
                         + "): check that the key is that of the first certificate, and that the cipher suites fit its type",
-                e, config.certFile(), config.keyFile());
+                e,
+                config.certFile(),
+                config.keyFile());
     }
 
     private static Future<?> begin(EmbeddedChannel channel, SslContextBuilder context) throws SSLException {

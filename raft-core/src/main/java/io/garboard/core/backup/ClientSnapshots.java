@@ -4,8 +4,10 @@ import io.garboard.core.error.EtcdError;
 import io.garboard.core.node.FaultHandler;
 import io.garboard.core.service.SnapshotStream;
 import io.garboard.core.storage.BufferedStorage;
+import io.garboard.core.storage.Tables;
 import io.garboard.core.task.MemberThreads;
 import io.garboard.core.task.Worker;
+import io.garboard.spi.storage.Table;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -14,6 +16,20 @@ import java.util.function.LongSupplier;
 
 /** Opens and tracks the snapshot streams that clients download. Thread-safe. */
 public final class ClientSnapshots implements AutoCloseable {
+
+    /**
+     * The empty bucket that marks a change file; it sorts just before {@code key}. A {@code meta} row would not do as a
+     * marker, because older releases would restore it.
+     */
+    public static final String CHANGES_MARKER = "garboardChanges";
+
+    public static final String FINISHED_COMPACTION = "finishedCompactRev";
+
+    /** The tables that are restored whole, not by revision. Excludes the members, since a new cluster has its own. */
+    public static final List<Table> UNVERSIONED_TABLES = Tables.ALL.stream()
+            .filter(table ->
+                    !List.of(Tables.KEY, Tables.MEMBERS, Tables.MEMBERS_REMOVED).contains(table))
+            .toList();
 
     /** Limits concurrent snapshots, since each holds a backend view and some memory. */
     private static final int OPEN_MAX = 4;

@@ -25,7 +25,7 @@ import java.util.Objects;
  * prefix of its own log. Confined to the apply loop.
  */
 public final class LineageStore {
-    static final String ROW_KEY = "garboardBackupLineage";
+    public static final String ROW_KEY = "garboardBackupLineage";
 
     private static final byte[] ROW = ROW_KEY.getBytes(US_ASCII);
 
@@ -94,7 +94,7 @@ public final class LineageStore {
         DirectCommits.commit(backend, batch);
     }
 
-    static BackupLineage restored(BackupLineage lineage) {
+    public static BackupLineage restored(BackupLineage lineage) {
         BackupLineage.Builder next = lineage.toBuilder();
         next.getTimelinesBuilderList().forEach(timeline -> timeline.setRestored(true));
         return next.build();

@@ -8,10 +8,10 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 
 /** Splits a bbolt database into chunks as it is written, and computes its trailing SHA-256. Not thread-safe. */
-final class PageChunker implements BoltWriter.Sink {
+public final class PageChunker implements BoltWriter.Sink {
 
     @FunctionalInterface
-    interface Target {
+    public interface Target {
 
         /** Takes ownership of the next chunk. */
         void take(ByteBuffer chunk) throws IOException;
@@ -22,13 +22,13 @@ final class PageChunker implements BoltWriter.Sink {
     private final MessageDigest sha256 = sha256();
     private ByteBuffer chunk;
 
-    PageChunker(int chunkBytes, Target target) {
+    public PageChunker(int chunkBytes, Target target) {
         this.chunkBytes = chunkBytes;
         this.target = target;
         this.chunk = newChunk(chunkBytes);
     }
 
-    static MessageDigest sha256() {
+    public static MessageDigest sha256() {
         try {
             return MessageDigest.getInstance("SHA-256");
         } catch (NoSuchAlgorithmException e) {
@@ -59,7 +59,7 @@ final class PageChunker implements BoltWriter.Sink {
     }
 
     /** Emits the last chunk, and returns the SHA-256 of all chunks. */
-    byte[] finish() throws IOException {
+    public byte[] finish() throws IOException {
         emitChunk();
         return sha256.digest();
     }

@@ -24,7 +24,7 @@ import java.util.Set;
 final class SnapshotInfoReader {
     /** The {@code meta} rows that the digest omits, because they change without changing any restorable data. */
     private static final Set<String> BOOKKEEPING =
-            Set.of("consistent_index", "term", Restore.FINISHED_COMPACTION, LineageStore.ROW_KEY);
+            Set.of("consistent_index", "term", ClientSnapshots.FINISHED_COMPACTION, LineageStore.ROW_KEY);
 
     private SnapshotInfoReader() {}
 
@@ -44,7 +44,7 @@ final class SnapshotInfoReader {
     /** Hashes the restorable rows outside the key table, so that backups notice changes that create no revision. */
     private static ByteString digest(ReadView view) throws StorageException {
         MessageDigest digest = PageChunker.sha256();
-        for (Table table : Restore.UNVERSIONED_TABLES) {
+        for (Table table : ClientSnapshots.UNVERSIONED_TABLES) {
             try (RowCursor rows = view.scan(table, new byte[0], null)) {
                 while (rows.next()) {
                     byte[] key = rows.key();

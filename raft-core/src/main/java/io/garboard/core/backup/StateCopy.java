@@ -102,7 +102,7 @@ final class StateCopy implements ValueTarget {
         }
         Table table = BY_NAME.get(next++);
         if (afterRevision > 0 && table.equals(Tables.KEY)) {
-            writer.beginBucket(ChangeFiles.MARKER);
+            writer.beginBucket(ClientSnapshots.CHANGES_MARKER);
         }
         writer.beginBucket(table.name());
         if (table.equals(Tables.META)) {

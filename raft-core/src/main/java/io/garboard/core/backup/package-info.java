@@ -1,4 +1,4 @@
-/** Snapshots in etcd's file format: streaming them to clients, restoring them, and importing etcd's data. */
+/** Writes snapshots in etcd's file format, for clients and for backups. */
 @NullMarked
 package io.garboard.core.backup;
 

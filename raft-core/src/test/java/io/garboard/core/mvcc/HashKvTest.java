@@ -2,8 +2,8 @@ package io.garboard.core.mvcc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.garboard.core.backup.LatestRows;
 import io.garboard.core.metrics.DurationObserver;
+import io.garboard.core.restore.LatestRows;
 import io.garboard.core.row.RowDecryptor;
 import io.garboard.core.storage.BackendCommitLoop;
 import io.garboard.core.storage.BackendView;

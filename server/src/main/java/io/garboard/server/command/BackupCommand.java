@@ -1,7 +1,5 @@
 package io.garboard.server.command;
 
-import io.garboard.backup.RestoreRequest.Shortfall;
-import io.garboard.backup.RestoreRequest;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.garboard.backup.BackupConfig;
@@ -13,6 +11,8 @@ import io.garboard.backup.ChainReader;
 import io.garboard.backup.EncryptedStore;
 import io.garboard.backup.RestorePlan;
 import io.garboard.backup.RestoreRecord;
+import io.garboard.backup.RestoreRequest;
+import io.garboard.backup.RestoreRequest.Shortfall;
 import io.garboard.backup.RestoreTarget;
 import io.garboard.backup.RevisionBump;
 import io.garboard.backup.StoredLineage;

@@ -2,17 +2,16 @@ package io.garboard.server.command;
 
 import io.garboard.backup.Catalog;
 import io.garboard.backup.RestorePlan;
-import io.garboard.core.backup.SavedState;
-import io.garboard.core.backup.StoppedEtcd;
 import io.garboard.core.datadir.DataDir;
+import io.garboard.core.restore.SavedState;
+import io.garboard.core.restore.StoppedEtcd;
 import io.garboard.lifecycle.restore.BackupRestoration;
-import io.garboard.lifecycle.restore.StoppedDirectory;
+import io.garboard.lifecycle.restore.ScratchMember;
+import io.garboard.lifecycle.restore.StoppedMemberReader;
 import io.garboard.lifecycle.startup.DirState;
 import io.garboard.server.launch.DataDirectory;
-import io.garboard.server.wiring.ConfiguredBackends;
-import io.garboard.server.wiring.ScratchMember;
+import io.garboard.server.wiring.OfflineRestore;
 import io.garboard.server.wiring.SnapshotDecryption;
-import io.garboard.server.wiring.StoppedMemberReader;
 import io.garboard.spi.backup.BackupStore;
 import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;
@@ -132,16 +131,16 @@ final class ExportCommand implements Callable<Integer> {
         if (pluginDir != null) {
             flags.add("--plugin-dir=" + pluginDir);
         }
-        ConfiguredBackends backends = ScratchMember.backends(flags);
+        ScratchMember.Settings scratch = OfflineRestore.scratch(flags);
         if (!backups.isGiven()) {
-            StoppedDirectory.Content member = new StoppedMemberReader(backends)
-                    .read(stopped, volume, StoppedDirectory.Purpose.EXPORT, output::warn);
+            StoppedMemberReader.Content member = new StoppedMemberReader(scratch)
+                    .read(stopped, volume, StoppedMemberReader.Purpose.EXPORT, output::warn);
             try (SavedState state = member.state()) {
                 term = member.lastEntry().term();
                 return write(state, target);
             }
         }
-        try (ScratchMember member = new ScratchMember(volume, backends, output::warn)) {
+        try (ScratchMember member = new ScratchMember(volume, scratch, output::warn)) {
             restore(member);
             try (SavedState state = member.snapshot()) {
                 return write(state, target);

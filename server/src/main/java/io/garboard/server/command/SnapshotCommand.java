@@ -2,11 +2,11 @@ package io.garboard.server.command;
 
 import io.garboard.client.MemberClient;
 import io.garboard.client.SnapshotSave;
-import io.garboard.core.backup.SavedState;
-import io.garboard.core.backup.SavedState.Summary;
+import io.garboard.core.restore.SavedState;
+import io.garboard.core.restore.SavedState.Summary;
 import io.garboard.lifecycle.restore.Restoration;
+import io.garboard.lifecycle.restore.StoppedMemberReader;
 import io.garboard.server.wiring.OfflineRestore;
-import io.garboard.server.wiring.StoppedMemberReader;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -149,7 +149,7 @@ final class SnapshotCommand {
             revision = OfflineRestore.into(member.config())
                     .run(
                             file,
-                            new StoppedMemberReader(OfflineRestore.backends(member.config())),
+                            new StoppedMemberReader(OfflineRestore.scratch(OfflineRestore.backends(member.config()))),
                             new Restoration.Options(skipHashCheck, bump),
                             progress::left,
                             output::warn);

@@ -1,7 +1,7 @@
 package io.garboard.server.config;
 
-import java.nio.file.Path;
 import java.io.Serial;
+import java.nio.file.Path;
 
 /** Signals an invalid configuration. The message is for the operator, and is etcd's text where etcd has one. */
 public sealed class ConfigException extends Exception {

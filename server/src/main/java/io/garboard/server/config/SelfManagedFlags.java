@@ -113,9 +113,12 @@ public final class SelfManagedFlags {
                 : goal("--cluster-file", file, values);
         if (!goal.authenticated()) {
             throw new ConfigException("--" + EXTERNAL + " needs https peer URLs and --peer-trusted-ca-file");
-        } else if (file != null && goal.except(initialCluster.name()).size() == goal.members().size()) {
-            throw new ConfigException.InClusterFile(file, "--cluster-file " + file + " does not name " + initialCluster.name()
-                    + ": add it, or delete the file");
+        } else if (file != null
+                && goal.except(initialCluster.name()).size() == goal.members().size()) {
+            throw new ConfigException.InClusterFile(
+                    file,
+                    "--cluster-file " + file + " does not name " + initialCluster.name()
+                            + ": add it, or delete the file");
         }
         List<ManagedMember> peers = initialCluster.members().entrySet().stream()
                 .filter(member -> !member.getKey().equals(initialCluster.name()))

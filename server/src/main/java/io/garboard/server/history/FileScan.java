@@ -2,8 +2,8 @@ package io.garboard.server.history;
 
 import com.google.protobuf.ByteString;
 import io.garboard.backup.BackupFile;
-import io.garboard.core.backup.KeyHistory;
-import io.garboard.core.backup.SavedState;
+import io.garboard.core.restore.KeyHistory;
+import io.garboard.core.restore.SavedState;
 import io.garboard.etcdproxy.encryption.ProxyKeys;
 import io.garboard.undelete.history.LeaseClock;
 import io.garboard.undelete.history.Segment;

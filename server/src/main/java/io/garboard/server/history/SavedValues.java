@@ -1,9 +1,9 @@
 package io.garboard.server.history;
 
 import com.google.protobuf.ByteString;
-import io.garboard.core.backup.KeyHistory;
-import io.garboard.core.backup.SavedState;
 import io.garboard.core.command.EncryptionState;
+import io.garboard.core.restore.KeyHistory;
+import io.garboard.core.restore.SavedState;
 import io.garboard.encryption.cipher.CiphertextHeader;
 import io.garboard.encryption.keyring.KeyringEditor;
 import io.garboard.encryption.member.StateDecryption;

@@ -1,6 +1,6 @@
 package io.garboard.server.history;
 
-import io.garboard.core.backup.SavedState;
+import io.garboard.core.restore.SavedState;
 import io.garboard.undelete.history.Segment;
 import io.garboard.undelete.names.Selection;
 import java.io.IOException;

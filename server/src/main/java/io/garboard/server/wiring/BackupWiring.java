@@ -1,6 +1,5 @@
 package io.garboard.server.wiring;
 
-import io.garboard.core.service.MetricNames;
 import io.garboard.backup.BackupConfig;
 import io.garboard.backup.BackupProviders;
 import io.garboard.backup.BackupTask;
@@ -9,6 +8,7 @@ import io.garboard.backup.SavedMember;
 import io.garboard.core.datadir.BackendOpener;
 import io.garboard.core.datadir.Name;
 import io.garboard.core.member.RaftMember;
+import io.garboard.core.service.MetricNames;
 import io.garboard.core.task.MemberThreads;
 import io.garboard.core.task.Poller;
 import io.garboard.health.Problem;

@@ -3,7 +3,6 @@ package io.garboard.server.wiring;
 import io.garboard.config.ErrorText;
 import io.garboard.server.config.ConfigException;
 import io.garboard.server.flags.FlagException;
-import io.garboard.server.launch.StartException;
 import io.garboard.spi.encryption.KeyServiceException;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,9 +1,10 @@
 package io.garboard.server.wiring;
 
-import io.garboard.encryption.config.KeyServiceCatalog;
-import io.garboard.core.backup.StoppedEtcd;
 import io.garboard.core.datadir.DataDir;
 import io.garboard.core.quota.MemoryLimit;
+import io.garboard.core.restore.StoppedEtcd;
+import io.garboard.encryption.config.KeyServiceCatalog;
+import io.garboard.lifecycle.restore.ScratchMember;
 import io.garboard.lifecycle.startup.DirState;
 import io.garboard.lifecycle.startup.EtcdImport;
 import io.garboard.lifecycle.startup.ImportSpace;
@@ -46,7 +47,8 @@ public record ImportChecks(ServerConfig config) {
     public static String flags(UpstreamProxyConfig proxy) throws IOException {
         try {
             KeyServiceCatalog catalog = EncryptionWiring.keyServices(proxy.encryptionConfig(), proxy.pluginDir());
-            Preflight.tryKeyService(catalog, EncryptionWiring.read(proxy.encryptionConfig(), catalog, proxy.kubernetes()));
+            Preflight.tryKeyService(
+                    catalog, EncryptionWiring.read(proxy.encryptionConfig(), catalog, proxy.kubernetes()));
         } catch (StartException e) {
             throw new IOException(e.getMessage(), e);
         }
@@ -56,8 +58,8 @@ public record ImportChecks(ServerConfig config) {
     /** Opens the backend in a temporary directory, because only the backend can validate its options. */
     private void tryBackend() throws IOException, StorageException {
         ConfiguredBackends backends = OfflineRestore.backends(config);
-        try (ScratchMember scratch =
-                new ScratchMember(Path.of(System.getProperty("java.io.tmpdir")), backends, warning -> {})) {
+        try (ScratchMember scratch = new ScratchMember(
+                Path.of(System.getProperty("java.io.tmpdir")), OfflineRestore.scratch(backends), warning -> {})) {
             backends.open(config.backend(), scratch.dir().root()).close();
         }
     }

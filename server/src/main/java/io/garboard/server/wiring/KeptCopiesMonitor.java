@@ -1,8 +1,8 @@
 package io.garboard.server.wiring;
 
-import io.garboard.core.service.MetricNames;
 import io.garboard.core.datadir.DataDir;
 import io.garboard.core.datadir.KeptCopy;
+import io.garboard.core.service.MetricNames;
 import io.garboard.core.task.ProcessThreads;
 import io.garboard.proxy.metrics.MetricsRegistry;
 import io.micrometer.core.instrument.Gauge;

@@ -7,7 +7,6 @@ import io.garboard.core.member.state.RemovalListener;
 import io.garboard.core.node.FaultHandler;
 import io.garboard.core.service.KubernetesPrefixes;
 import io.garboard.encryption.config.EncryptionConfig;
-import io.garboard.encryption.config.KeyServiceCatalog;
 import io.garboard.lifecycle.health.RecoveryCheck;
 import io.garboard.proxy.ProxyServer;
 import io.garboard.proxy.WarmUp;
@@ -131,8 +130,8 @@ public final class MemberAssembly implements ServerAssembly {
                 starter.copies()::keepsOutrunWal));
         ConsoleService console = health.started(member, metrics, backup, encryptionConfig);
         try {
-            encryption =
-                    EncryptionWiring.start(encryptionConfig, checks.keyServices(), member.encryption(), member.kv(), metrics);
+            encryption = EncryptionWiring.start(
+                    encryptionConfig, checks.keyServices(), member.encryption(), member.kv(), metrics);
             health.add(encryption.check());
             proxy = new ProxyServer(
                     config.proxy().api(),

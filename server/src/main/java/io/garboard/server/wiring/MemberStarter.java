@@ -86,8 +86,11 @@ record MemberStarter(
         }
         if (managed != null) {
             managed.supervise(started.metrics(), need);
-        } else if (need instanceof Need.Pause pause) {
+            return started;
+        }
+        while (need instanceof Need.Pause pause) {
             TimeUnit.NANOSECONDS.sleep(pause.nanos());
+            need = pause.then().get();
         }
         return started;
     }

@@ -1,8 +1,5 @@
 package io.garboard.server.wiring;
 
-import io.garboard.server.wiring.StartChecks.Kind;
-import java.util.Locale;
-import java.util.EnumMap;
 import com.google.common.hash.Hashing;
 import com.google.common.io.MoreFiles;
 import io.garboard.backup.BackupConfig;
@@ -10,7 +7,6 @@ import io.garboard.core.command.EncryptionState;
 import io.garboard.core.task.MemberThreads;
 import io.garboard.core.task.Poller;
 import io.garboard.encryption.config.EncryptionConfig;
-import io.garboard.encryption.config.KeyServiceCatalog;
 import io.garboard.encryption.config.KeyServiceSettings;
 import io.garboard.encryption.member.RestoredEncryption;
 import io.garboard.health.Check;
@@ -21,16 +17,17 @@ import io.garboard.server.config.SelfManagedFlags;
 import io.garboard.server.config.ServerConfig;
 import io.garboard.server.config.StartArguments;
 import io.garboard.server.flags.FlagException;
-import io.garboard.server.launch.StartException;
 import io.garboard.server.plugin.BackendCatalog;
+import io.garboard.server.wiring.StartChecks.Kind;
 import io.garboard.spi.encryption.KeyServiceException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
-import java.util.LinkedHashMap;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -89,7 +86,10 @@ final class NextStartCheck implements Check, AutoCloseable {
             case TLS -> new FileTrial(() -> FileTrial.stamps(newTlsFiles().stream()), this::checkTls);
             case PLUGINS ->
                 new FileTrial(
-                        () -> List.of(pluginStamps(), next.backend(), next.core().backendOptions().backends()),
+                        () -> List.of(
+                                pluginStamps(),
+                                next.backend(),
+                                next.core().backendOptions().backends()),
                         this::checkPlugins);
             case ENCRYPTION -> new FileTrial(this::encryptionInputs, this::checkEncryption);
             case BACKUP -> new FileTrial(this::backupInputs, this::checkBackup);

@@ -1,12 +1,20 @@
 package io.garboard.server.wiring;
 
+import io.garboard.core.wal.FileDisk;
 import io.garboard.lifecycle.restore.Restoration;
+import io.garboard.lifecycle.restore.ScratchMember;
 import io.garboard.lifecycle.startup.StartEnvironment;
 import io.garboard.server.config.ConfigException;
+import io.garboard.server.config.ConfigLoader;
 import io.garboard.server.config.ServerConfig;
+import io.garboard.server.flags.FlagException;
 import io.garboard.server.launch.DataDirectory;
-import io.garboard.server.plugin.BackendCatalog;
+import io.garboard.server.launch.HaltingFaultHandler;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 
 /** Sets up the restore commands with the backends and the cluster identity that a member's flags specify. */
 public final class OfflineRestore {
@@ -14,20 +22,44 @@ public final class OfflineRestore {
     private OfflineRestore() {}
 
     public static Restoration into(ServerConfig config) throws IOException {
-        return into(config, backends(config));
-    }
-
-    static Restoration into(ServerConfig config, ConfiguredBackends backends) throws IOException {
         return new Restoration(
                 DataDirectory.at(config.dataDir(), config.walDir()),
-                backends.backends(config.backend()),
+                backends(config).backends(config.backend()),
                 new ClusterBootstrap(config).newCluster(),
                 StartEnvironment.system());
     }
 
+    /** Returns a scratch member's settings, for the given {@code --plugin-dir} and {@code --backend-option} flags. */
+    public static ScratchMember.Settings scratch(List<String> backendFlags) throws IOException {
+        return scratch(backends(scratchConfig(backendFlags)));
+    }
+
+    public static ScratchMember.Settings scratch(ConfiguredBackends backends) throws IOException {
+        ServerConfig config = scratchConfig(List.of());
+        return new ScratchMember.Settings(
+                new FileDisk(),
+                backends::backends,
+                config.startFlags(config.backend(), backends.catalog().names()),
+                config.core().cluster(),
+                new ClusterBootstrap(config).newCluster(),
+                (plan, wal) -> config.core().member(Objects.requireNonNull(plan.identity()), plan.settings(), wal),
+                new HaltingFaultHandler());
+    }
+
+    private static ServerConfig scratchConfig(List<String> moreFlags) throws IOException {
+        List<String> flags = new ArrayList<>(
+                List.of("--data-dir=.", "--force-new-cluster", "--unsafe-no-fsync", "--quota-backend-bytes=-1"));
+        flags.addAll(moreFlags);
+        try {
+            return ConfigLoader.validate(ConfigLoader.parse(flags, Map.of()));
+        } catch (ConfigException | FlagException e) {
+            throw new IOException(e.getMessage(), e);
+        }
+    }
+
     public static ConfiguredBackends backends(ServerConfig config) throws IOException {
         try {
-            return ConfiguredBackends.of(config, BackendCatalog.load(config.pluginDir()));
+            return new StartChecks(config).backends();
         } catch (ConfigException e) {
             throw new IOException(e.getMessage(), e);
         }

@@ -2,18 +2,13 @@ package io.garboard.server.wiring;
 
 import io.garboard.config.ListenUrl;
 import io.garboard.core.member.state.MemberConfig;
-import io.garboard.core.service.KubernetesPrefixes;
-import io.garboard.core.wal.WalIdentity;
 import io.garboard.encryption.config.EncryptionConfig;
 import io.garboard.encryption.config.KeyServiceCatalog;
 import io.garboard.encryption.config.KeyServices;
 import io.garboard.proxy.ProxyConfig;
 import io.garboard.proxy.peer.PeerConfig;
-import io.garboard.proxy.tls.PeerTls;
-import io.garboard.proxy.tls.ReloadingTls;
 import io.garboard.server.config.GeneratedConsoleToken;
 import io.garboard.server.config.ServerConfig;
-import io.garboard.server.launch.StartException;
 import io.garboard.spi.encryption.KeyEncryptionService;
 import io.garboard.spi.encryption.KeyServiceException;
 import java.io.IOException;
@@ -29,7 +24,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,7 +1,7 @@
 package io.garboard.server.wiring;
 
 import com.sun.management.OperatingSystemMXBean;
-import io.garboard.core.backup.LatestRows;
+import io.garboard.core.restore.LatestRows;
 import io.garboard.core.task.ProcessThreads;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;

@@ -1,12 +1,9 @@
 package io.garboard.server.wiring;
 
-import java.nio.file.Files;
-import java.util.List;
 import io.garboard.config.ErrorText;
 import io.garboard.core.command.EncryptionState;
 import io.garboard.core.datadir.BackendOpener;
 import io.garboard.core.datadir.DataDir;
-import io.garboard.core.peer.wire.StagedRestore;
 import io.garboard.encryption.member.RestoredEncryption;
 import io.garboard.lifecycle.restore.StoreBackups;
 import io.garboard.lifecycle.selfmanaged.Waiting;
@@ -28,7 +25,9 @@ import io.garboard.spi.storage.StateMachineStorageProvider;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.file.FileSystemException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -130,7 +129,8 @@ final class ServerHost implements Startup.Host, StoreBackups.Host {
             boolean bootstraps = DirState.inspect(dir).identity() == null
                     || config.core().cluster().forceNew();
             // Parsing TLS files must wait for Netty to load, so a restart leaves that to its listeners.
-            if (files.isEmpty() || (!bootstraps && files.stream().map(TlsFile::path).allMatch(Files::isReadable))) {
+            if (files.isEmpty()
+                    || (!bootstraps && files.stream().map(TlsFile::path).allMatch(Files::isReadable))) {
                 return checks.runAllBut(StartChecks.Kind.TLS);
             }
             warmUp.await();
@@ -166,8 +166,8 @@ final class ServerHost implements Startup.Host, StoreBackups.Host {
     }
 
     @Override
-    public StagedRestore stageWhileRunning(Path scratch, StoreBackups.Staging staging) throws IOException {
-        return SideRestore.run(Objects.requireNonNull(data), scratch, staging::run);
+    public StoreBackups.Room roomBeside(Path scratch) throws IOException {
+        return SideRestore.begin(dir, scratch);
     }
 
     /** Checks the configuration, then runs an import or conversion. Prevents kubelet and systemd start timeouts. */

@@ -1,35 +1,38 @@
 package io.garboard.server.wiring;
 
-import io.garboard.core.backup.Workspace;
+import io.garboard.core.datadir.DataDir;
 import io.garboard.core.datadir.DiskReserve;
 import io.garboard.core.datadir.Name;
-import io.garboard.server.launch.DataDirectory;
-import io.garboard.spi.storage.StorageException;
+import io.garboard.core.restore.Workspace;
+import io.garboard.lifecycle.restore.StoreBackups;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.Semaphore;
 
 /** Limits the memory and disk that a restore uses beside a running member: a restore test or a staged restore. */
-final class SideRestore {
+record SideRestore(Workspace workspace, ScratchPages pages) implements StoreBackups.Room {
 
-    private SideRestore() {}
+    /** The heap has room for only one restore at a time. */
+    private static final Semaphore TURN = new Semaphore(1);
 
-    interface Task<T> {
-        T run(Workspace work) throws IOException, StorageException;
+    /** @param scratch the working directory, whose files must not evict the member's data from the page cache */
+    static SideRestore begin(DataDir dir, Path scratch) throws IOException {
+        TURN.acquireUninterruptibly();
+        try {
+            long sizeBytes = KeptCopiesMonitor.sizeBytes(List.of(dir.path(Name.STORAGE)));
+            return new SideRestore(
+                    new Workspace(scratch, DiskReserve.RESTORE.bytes() + sizeBytes / 2),
+                    new ScratchPages(scratch, TestRestoration.SPACE_FACTOR * sizeBytes));
+        } catch (IOException | RuntimeException e) {
+            TURN.release();
+            throw e;
+        }
     }
 
-    /**
-     * Runs a restore task. Tasks run one at a time, since the heap has room for only one.
-     *
-     * @param scratch the task's working directory, whose files must not evict the member's data from the page cache
-     */
-    static synchronized <T> T run(DataDirectory data, Path scratch, Task<T> task) throws IOException {
-        long sizeBytes = KeptCopiesMonitor.sizeBytes(List.of(data.dir().path(Name.STORAGE)));
-        ScratchPages pages = new ScratchPages(scratch, TestRestoration.SPACE_FACTOR * sizeBytes);
-        try (pages) {
-            return task.run(new Workspace(scratch, DiskReserve.RESTORE.bytes() + sizeBytes / 2));
-        } catch (StorageException e) {
-            throw new IOException(e.getMessage(), e);
-        }
+    @Override
+    public void close() {
+        pages.close();
+        TURN.release();
     }
 }

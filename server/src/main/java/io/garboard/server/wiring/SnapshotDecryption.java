@@ -1,8 +1,8 @@
 package io.garboard.server.wiring;
 
 import com.google.protobuf.ByteString;
-import io.garboard.core.backup.KeyHistory;
-import io.garboard.core.backup.SavedState;
+import io.garboard.core.restore.KeyHistory;
+import io.garboard.core.restore.SavedState;
 import io.garboard.encryption.keyring.KeyringEditor;
 import io.garboard.encryption.member.StateDecryption;
 import io.garboard.etcd.mvcc.KeyValue;

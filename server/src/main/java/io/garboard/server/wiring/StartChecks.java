@@ -1,21 +1,21 @@
 package io.garboard.server.wiring;
 
-import io.garboard.proxy.tls.TlsFileException;
-import io.garboard.proxy.tls.PeerTls;
-import io.garboard.proxy.tls.ReloadingTls;
-import io.garboard.proxy.tls.PeerTlsConfig;
-import io.garboard.proxy.tls.TlsConfig;
-import io.garboard.server.plugin.BackendCatalog;
 import io.garboard.core.member.state.MemberConfig;
-import io.garboard.server.config.ConfigException;
-import io.garboard.server.launch.StartException;
+import io.garboard.core.wal.WalIdentity;
 import io.garboard.encryption.config.EncryptionConfig;
 import io.garboard.encryption.config.KeyServiceCatalog;
+import io.garboard.proxy.tls.PeerTls;
+import io.garboard.proxy.tls.PeerTlsConfig;
+import io.garboard.proxy.tls.ReloadingTls;
+import io.garboard.proxy.tls.TlsConfig;
+import io.garboard.proxy.tls.TlsFileException;
+import io.garboard.server.config.ConfigException;
 import io.garboard.server.config.ServerConfig;
-import io.garboard.core.wal.WalIdentity;
-import java.util.Objects;
+import io.garboard.server.launch.StartException;
+import io.garboard.server.plugin.BackendCatalog;
 import java.io.IOException;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -65,7 +65,9 @@ final class StartChecks {
                 case ENCRYPTION -> {
                     keyServices = EncryptionWiring.keyServices(config.encryptionConfig(), config.pluginDir());
                     encryption = EncryptionWiring.read(
-                            config.encryptionConfig(), keyServices, config.core().kubernetes());
+                            config.encryptionConfig(),
+                            keyServices,
+                            config.core().kubernetes());
                 }
                 case BACKUP -> backup = BackupWiring.open(config.backupConfig(), config.pluginDir());
             }

@@ -7,10 +7,10 @@ import io.garboard.backup.RestorePlan;
 import io.garboard.backup.TestRestore;
 import io.garboard.backup.TestRestore.Restored;
 import io.garboard.config.ErrorText;
-import io.garboard.core.backup.Workspace;
 import io.garboard.core.command.EncryptionState;
 import io.garboard.core.datadir.BackendOpener;
 import io.garboard.core.datadir.Name;
+import io.garboard.core.restore.Workspace;
 import io.garboard.core.row.RowDecryptor;
 import io.garboard.core.row.RowDecryptor.UnreadableRowException;
 import io.garboard.core.wal.BulkFile;
@@ -50,14 +50,16 @@ record TestRestoration(
         }
         try (Work work = data.work("test-restore")) {
             Path backendDirectory = Files.createDirectory(work.directory().resolve("storage"));
-            return SideRestore.run(data, work.directory(), space -> {
+            try (SideRestore room = SideRestore.begin(data.dir(), work.directory())) {
                 try (StateMachineStorage backend = backends.open(backendDirectory)) {
-                    return Optional.of(
-                            new ChainReader(store, space).test(plan, backend, compactRevision, this::decryptor));
+                    return Optional.of(new ChainReader(store, room.workspace())
+                            .test(plan, backend, compactRevision, this::decryptor));
+                } catch (StorageException e) {
+                    throw new IOException(e.getMessage(), e);
                 } finally {
                     shrinkFiles(backendDirectory);
                 }
-            });
+            }
         } catch (Workspace.NoSpaceException e) {
             return Optional.empty();
         } catch (IOException e) {

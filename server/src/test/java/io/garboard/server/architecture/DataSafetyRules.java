@@ -45,7 +45,7 @@ class DataSafetyRules {
             .and()
             .resideOutsideOfPackages(
                     "io.garboard.core.wal",
-                    "io.garboard.core.backup",
+                    "io.garboard.core.restore",
                     "io.garboard.server.chart",
                     "io.garboard.server.command",
                     "io.garboard.server.logging",

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import io.garboard.core.backup.KeyHistory;
-import io.garboard.core.backup.SavedState;
 import io.garboard.core.error.EtcdError;
+import io.garboard.core.restore.KeyHistory;
+import io.garboard.core.restore.SavedState;
 import io.garboard.core.service.CopyMark;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.Responses;

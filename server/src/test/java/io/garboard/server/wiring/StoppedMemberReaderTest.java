@@ -21,7 +21,8 @@ import io.garboard.core.wal.WalOptions;
 import io.garboard.core.wal.WriteAheadLog;
 import io.garboard.etcd.rpc.PutRequest;
 import io.garboard.etcd.wire.PutResponse;
-import io.garboard.lifecycle.restore.StoppedDirectory.Purpose;
+import io.garboard.lifecycle.restore.StoppedMemberReader;
+import io.garboard.lifecycle.restore.StoppedMemberReader.Purpose;
 import io.garboard.lifecycle.startup.BackendConversion;
 import io.garboard.lifecycle.startup.Bootstrap;
 import io.garboard.lifecycle.startup.StartEnvironment;
@@ -71,7 +72,7 @@ class StoppedMemberReaderTest {
         copy(sample("earlier").root(), sample("later").root());
         put(sample("later"), "second-key");
         copy(sample("later").root(), sample("sqlite").root());
-        ConfiguredBackends backends = ScratchMember.backends(List.of());
+        Startup.Host backends = OfflineRestore.scratch(List.of()).host();
         BackendConversion.run(sample("sqlite"), backends.backends("lmdb"), backends.backends("sqlite"));
     }
 
@@ -127,7 +128,7 @@ class StoppedMemberReaderTest {
         Path work = Files.createDirectory(directory.resolve("work"));
         List<Set<PosixFilePermission>> modes = new ArrayList<>();
 
-        new StoppedMemberReader(ScratchMember.backends(List.of()))
+        new StoppedMemberReader(OfflineRestore.scratch(List.of()))
                 .read(dir, work, Purpose.LENIENT_RESTORE, warning -> modes.addAll(modes(work)))
                 .state()
                 .close();

@@ -9,13 +9,12 @@ import io.garboard.console.overview.Facts;
 import io.garboard.console.overview.Overviews;
 import io.garboard.console.wire.MemberHealth;
 import io.garboard.console.wire.OverviewResponse;
-import io.garboard.core.backup.Workspace;
 import io.garboard.core.command.EncryptionState;
 import io.garboard.core.datadir.BackendOpener;
 import io.garboard.core.datadir.Exclusion;
 import io.garboard.core.datadir.Name;
 import io.garboard.core.member.bootstrap.MemberStorage;
-import io.garboard.core.peer.wire.StagedRestore;
+import io.garboard.core.restore.Workspace;
 import io.garboard.core.service.BackupService;
 import io.garboard.core.service.Member;
 import io.garboard.core.wal.WalIdentity;
@@ -291,7 +290,7 @@ final class FlagsLife extends ManagedLife implements StoreBackups.Host {
     }
 
     @Override
-    public StagedRestore stageWhileRunning(Path scratch, StoreBackups.Staging staging) throws IOException {
-        return staging.run(new Workspace(scratch));
+    public StoreBackups.Room roomBeside(Path scratch) {
+        return () -> new Workspace(scratch);
     }
 }

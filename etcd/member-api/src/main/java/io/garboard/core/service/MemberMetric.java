@@ -1,6 +1,5 @@
 package io.garboard.core.service;
 
-import io.garboard.core.service.MetricNames;
 /**
  * A member's metrics, with etcd's names and types, so some names that end in {@code _total} are gauges. Metrics that
  * etcd does not have begin with {@code garboard_}.

@@ -1,8 +1,8 @@
 package io.garboard.console.overview;
 
-import io.garboard.core.service.MetricNames;
 import io.garboard.console.wire.MemberHealth;
 import io.garboard.console.wire.OverviewResponse;
+import io.garboard.core.service.MetricNames;
 import io.garboard.health.MetricReader;
 import java.time.Duration;
 import java.time.Instant;

@@ -3,7 +3,7 @@ package io.garboard.lifecycle.restore;
 import io.garboard.backup.ChainReader;
 import io.garboard.backup.RestorePlan;
 import io.garboard.backup.UnreadableBackupException;
-import io.garboard.core.backup.Workspace;
+import io.garboard.core.restore.Workspace;
 import io.garboard.spi.backup.BackupStore;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -16,7 +16,7 @@ public final class BackupRestoration {
     /**
      * Restores the planned chain, and falls back to other backup files if some are unreadable.
      *
-     * @param bumpRevisions see {@link io.garboard.core.backup.Restore#into}
+     * @param bumpRevisions see {@link io.garboard.core.restore.Restore#into}
      */
     public static ChainReader.Result run(
             Restoration target, BackupStore store, RestorePlan first, long bumpRevisions, LongConsumer leftBytes)

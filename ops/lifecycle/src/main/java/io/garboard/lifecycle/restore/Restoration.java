@@ -1,12 +1,12 @@
 package io.garboard.lifecycle.restore;
 
-import io.garboard.core.backup.SavedState;
 import io.garboard.core.datadir.BackendOpener;
 import io.garboard.core.datadir.DataDir;
 import io.garboard.core.datadir.Swap;
 import io.garboard.core.member.bootstrap.LogBootstrap;
+import io.garboard.core.restore.SavedState;
 import io.garboard.core.service.KubernetesPrefixes;
-import io.garboard.lifecycle.restore.StoppedDirectory.Purpose;
+import io.garboard.lifecycle.restore.StoppedMemberReader.Purpose;
 import io.garboard.lifecycle.startup.Bootstrap;
 import io.garboard.lifecycle.startup.DirState;
 import io.garboard.lifecycle.startup.StagedMember;
@@ -41,12 +41,12 @@ public record Restoration(DataDir dir, BackendOpener backends, Bootstrap.Result 
      * @throws IOException if the target already has a member's data, the file is corrupt, or the disk fails
      */
     public long run(
-            Path file, StoppedDirectory stopped, Options options, LongConsumer leftBytes, Consumer<String> warnings)
+            Path file, StoppedMemberReader stopped, Options options, LongConsumer leftBytes, Consumer<String> warnings)
             throws IOException {
         DataDir source = DataDir.of(dir.disk(), file, null);
         if (Files.isDirectory(file) && DirState.isGarboards(source)) {
             return make(options.bumpRevisions(), (backend, work) -> {
-                StoppedDirectory.Content member = stopped.read(
+                StoppedMemberReader.Content member = stopped.read(
                         source, work, options.skipHash() ? Purpose.LENIENT_RESTORE : Purpose.RESTORE, warnings);
                 try (SavedState state = member.state()) {
                     state.corruptionWarning().ifPresent(warnings);

@@ -1,21 +1,19 @@
 package io.garboard.lifecycle.restore;
 
-import io.garboard.backup.RestoreRequest.Shortfall;
-import io.garboard.backup.RestoreRequest;
 import io.garboard.backup.AmbiguousRestoreException;
 import io.garboard.backup.BackupFile;
 import io.garboard.backup.Catalog;
-import io.garboard.backup.HiddenBackups;
 import io.garboard.backup.OutageException;
 import io.garboard.backup.RejectionRecord;
 import io.garboard.backup.RestorePlan;
 import io.garboard.backup.RestoreRecord;
+import io.garboard.backup.RestoreRequest;
+import io.garboard.backup.RestoreRequest.Shortfall;
 import io.garboard.backup.RestoreTarget;
 import io.garboard.backup.RevisionBump;
 import io.garboard.backup.SavedMember;
 import io.garboard.backup.StoredLineage;
 import io.garboard.config.ErrorText;
-import io.garboard.core.backup.Workspace;
 import io.garboard.core.cluster.ClusterMember;
 import io.garboard.core.command.EncryptionState;
 import io.garboard.core.datadir.BackendOpener;
@@ -23,6 +21,7 @@ import io.garboard.core.datadir.DataDir;
 import io.garboard.core.datadir.Name;
 import io.garboard.core.peer.wire.StagedRestore;
 import io.garboard.core.peer.wire.StoredBackups;
+import io.garboard.core.restore.Workspace;
 import io.garboard.core.wal.WalIdentity;
 import io.garboard.lifecycle.selfmanaged.Backups;
 import io.garboard.lifecycle.selfmanaged.ClusterGoal;
@@ -64,12 +63,15 @@ public final class StoreBackups implements Backups {
         /** Fails unless the member's key service unwraps the keyring of a restored state. */
         void checkKeys(EncryptionState state) throws IOException;
 
-        /** Builds a restored backend while the member runs, using only the memory and disk space it can spare. */
-        StagedRestore stageWhileRunning(Path scratch, Staging staging) throws IOException;
+        /** Returns the room for a restore beside the running member: only the memory and disk that it can spare. */
+        Room roomBeside(Path scratch) throws IOException;
     }
 
-    public interface Staging {
-        StagedRestore run(Workspace work) throws IOException;
+    public interface Room extends AutoCloseable {
+        Workspace workspace();
+
+        @Override
+        default void close() {}
     }
 
     private final DataDir dir;
@@ -212,7 +214,9 @@ public final class StoreBackups implements Backups {
                 staged.plan().revision(),
                 staged.plan().chain().size());
         Path scratch = dir.path(Name.RESTORE);
-        return check == null ? staged.build(new Workspace(scratch)) : host.stageWhileRunning(scratch, staged::build);
+        try (Room room = check == null ? () -> new Workspace(scratch) : host.roomBeside(scratch)) {
+            return staged.build(room.workspace());
+        }
     }
 
     @Override

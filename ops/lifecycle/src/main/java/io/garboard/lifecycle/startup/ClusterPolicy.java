@@ -1,6 +1,5 @@
 package io.garboard.lifecycle.startup;
 
-import io.garboard.lifecycle.selfmanaged.ContinueVerdict;
 import static io.garboard.core.peer.Survey.names;
 import static java.util.Objects.requireNonNull;
 
@@ -12,6 +11,7 @@ import io.garboard.core.peer.wire.StoredBackups;
 import io.garboard.lifecycle.selfmanaged.Action;
 import io.garboard.lifecycle.selfmanaged.Backups;
 import io.garboard.lifecycle.selfmanaged.ClusterGoal;
+import io.garboard.lifecycle.selfmanaged.ContinueVerdict;
 import io.garboard.lifecycle.selfmanaged.RestorePreparation;
 import io.garboard.lifecycle.selfmanaged.RestoreVerdict;
 import io.garboard.lifecycle.selfmanaged.Waiting;
@@ -324,7 +324,8 @@ record ClusterPolicy(
 
     /** Decides the step for a pending {@code continue-from} setting. This member's data predates the setting. */
     private Step continueFrom(ClusterGoal.ContinueFrom setting) {
-        Waiting othersRun = new Waiting(Reason.CONTINUE_FROM, "the cluster continues from this member once no other runs");
+        Waiting othersRun =
+                new Waiting(Reason.CONTINUE_FROM, "the cluster continues from this member once no other runs");
         return switch (ContinueVerdict.of(setting, goal, own, mayRun, peers())) {
             case HAS_LEADER, SPENT -> new NoteDecision(setting.decision());
             case ELECT -> new Start();

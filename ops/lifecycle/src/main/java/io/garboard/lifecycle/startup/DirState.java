@@ -2,12 +2,12 @@ package io.garboard.lifecycle.startup;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import io.garboard.core.backup.SavedState;
 import io.garboard.core.datadir.DataDir;
 import io.garboard.core.datadir.Exclusion;
 import io.garboard.core.datadir.KeptCopy;
 import io.garboard.core.datadir.Name;
 import io.garboard.core.datadir.Swap;
+import io.garboard.core.restore.SavedState;
 import io.garboard.core.wal.DiskFile;
 import io.garboard.core.wal.WalCorruptException;
 import io.garboard.core.wal.WalIdentity;

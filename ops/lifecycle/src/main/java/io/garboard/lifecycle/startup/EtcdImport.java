@@ -1,7 +1,5 @@
 package io.garboard.lifecycle.startup;
 
-import io.garboard.core.backup.SavedState;
-import io.garboard.core.backup.StoppedEtcd;
 import io.garboard.core.cluster.ClusterMember;
 import io.garboard.core.datadir.BackendOpener;
 import io.garboard.core.datadir.DataDir;
@@ -13,6 +11,8 @@ import io.garboard.core.peer.Survey;
 import io.garboard.core.peer.wire.EtcdPosition;
 import io.garboard.core.peer.wire.ManagedStatus;
 import io.garboard.core.raft.LogPosition;
+import io.garboard.core.restore.SavedState;
+import io.garboard.core.restore.StoppedEtcd;
 import io.garboard.core.storage.VerifiedStorage;
 import io.garboard.core.wal.WalIdentity;
 import io.garboard.lifecycle.selfmanaged.Waiting;

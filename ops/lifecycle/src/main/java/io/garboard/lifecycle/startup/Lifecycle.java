@@ -1,9 +1,9 @@
 package io.garboard.lifecycle.startup;
 
-import io.garboard.core.backup.StoppedEtcd;
 import io.garboard.core.datadir.DataDir;
 import io.garboard.core.member.bootstrap.MemberStorage;
 import io.garboard.core.member.state.ClusterSettings;
+import io.garboard.core.restore.StoppedEtcd;
 import io.garboard.lifecycle.selfmanaged.Reconciler;
 import io.garboard.lifecycle.selfmanaged.Waiting;
 import io.garboard.spi.storage.StorageException;

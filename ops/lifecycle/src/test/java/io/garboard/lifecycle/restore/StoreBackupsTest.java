@@ -12,7 +12,6 @@ import io.garboard.backup.TimelineLink;
 import io.garboard.core.command.EncryptionState;
 import io.garboard.core.datadir.BackendOpener;
 import io.garboard.core.datadir.DataDir;
-import io.garboard.core.peer.wire.StagedRestore;
 import io.garboard.core.wal.FaultDisk;
 import io.garboard.encryption.config.KeyServiceCatalog;
 import io.garboard.encryption.local.LocalKeyServiceProvider;
@@ -157,7 +156,7 @@ class StoreBackupsTest {
         }
 
         @Override
-        public StagedRestore stageWhileRunning(Path scratch, StoreBackups.Staging staging) {
+        public StoreBackups.Room roomBeside(Path scratch) {
             throw new UnsupportedOperationException();
         }
     }

@@ -1,4 +1,4 @@
-package io.garboard.core.backup;
+package io.garboard.core.restore;
 
 import java.io.IOException;
 import java.nio.file.Path;

@@ -1,7 +1,6 @@
-package io.garboard.server.wiring;
+package io.garboard.lifecycle.restore;
 
 import io.garboard.config.ErrorText;
-import io.garboard.core.backup.SavedState;
 import io.garboard.core.backup.StoppedMember;
 import io.garboard.core.datadir.DataDir;
 import io.garboard.core.datadir.Markers;
@@ -10,12 +9,12 @@ import io.garboard.core.datadir.Swap;
 import io.garboard.core.membership.ClusterMembership;
 import io.garboard.core.raft.LogPosition;
 import io.garboard.core.raft.Membership;
+import io.garboard.core.restore.SavedState;
 import io.garboard.core.storage.AppliedPosition;
 import io.garboard.core.wal.WalCorruptException;
 import io.garboard.core.wal.WalIdentity;
 import io.garboard.core.wal.WalOptions;
 import io.garboard.core.wal.WriteAheadLog;
-import io.garboard.lifecycle.restore.StoppedDirectory;
 import io.garboard.lifecycle.startup.BackendConversion;
 import io.garboard.lifecycle.startup.DirState;
 import io.garboard.lifecycle.startup.StartEnvironment;
@@ -42,7 +41,26 @@ import org.jspecify.annotations.Nullable;
  * Reads a stopped member for {@code snapshot export} and {@code snapshot restore}, from a copy of its files. A
  * {@link ScratchMember} applies the WAL. A restore can skip that if the backend has already applied the whole WAL.
  */
-public record StoppedMemberReader(ConfiguredBackends backends) implements StoppedDirectory {
+public record StoppedMemberReader(ScratchMember.Settings settings) {
+
+    /**
+     * The state of a member, which the caller must close.
+     *
+     * @param voters the number of voters in the member's cluster; the state may list fewer
+     * @param lastEntry the last entry of the WAL, or of the backend if that is later or the WAL is unreadable
+     */
+    public record Content(SavedState state, int voters, LogPosition lastEntry) {}
+
+    /** Decides which faults of the WAL are errors, and which are warnings. */
+    public enum Purpose {
+        /** Refuses a WAL that is missing, is corrupt or has lost entries. */
+        RESTORE,
+        /** Reads only the backend, instead of failing, if the WAL is missing, corrupt or obsolete. */
+        LENIENT_RESTORE,
+        /** Reads the state that {@code --force-new-cluster} would serve. Fails if the WAL is behind the backend. */
+        EXPORT
+    }
+
     public static final String ONE_OF_SEVERAL =
             "this is one member of several, and it may lack acknowledged writes: compare the other members";
 
@@ -51,9 +69,9 @@ public record StoppedMemberReader(ConfiguredBackends backends) implements Stoppe
     private static final String LOST_WRITES = "this member's WAL has lost acknowledged writes";
     private static final String REMEDY = ": use another member, a snapshot or the backups";
 
-    @Override
+    /** @param work a directory for temporary files, with room for about three times the data */
     public Content read(DataDir source, Path work, Purpose purpose, Consumer<String> warnings) throws IOException {
-        try (ScratchMember scratch = new ScratchMember(work, backends, warnings)) {
+        try (ScratchMember scratch = new ScratchMember(work, settings, warnings)) {
             DirState original = DirState.inspect(source);
             copy(original, scratch.dir());
             if (original.interrupted() != null) {
@@ -66,7 +84,7 @@ public record StoppedMemberReader(ConfiguredBackends backends) implements Stoppe
             boolean isApplied;
             LogPosition applied;
             try (StateMachineStorage backend = BackendConversion.addingChecksums(
-                                    scratch.dir(), backends.backends(state.backend()))
+                                    scratch.dir(), settings.host().backends(state.backend()))
                             .open(scratch.dir().path(Name.STORAGE));
                     ReadView view = backend.openReadView()) {
                 members = ClusterMembership.raftMembership(view);
@@ -118,7 +136,7 @@ public record StoppedMemberReader(ConfiguredBackends backends) implements Stoppe
         } else if (copy.backendState() != DirState.BackendState.PRESENT
                 || copy.backend().isEmpty()) {
             throw new IOException(source.path(Name.STORAGE) + " holds no readable data" + REMEDY);
-        } else if (!backends.catalog().names().contains(copy.backend())) {
+        } else if (!settings.flags().installed().contains(copy.backend())) {
             throw new IOException(
                     source.path(Name.ENGINE) + " is corrupt, or names a backend that is not installed: '"
                             + copy.backend()

@@ -1,4 +1,4 @@
-package io.garboard.core.backup;
+package io.garboard.core.restore;
 
 import io.garboard.core.row.KeyValueRow;
 import io.garboard.core.row.Revision;

@@ -1,4 +1,4 @@
-package io.garboard.core.backup;
+package io.garboard.core.restore;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.garboard.bolt.BoltWriter;
+import io.garboard.core.backup.PageChunker;
 import io.garboard.core.row.Revision;
 import io.garboard.etcd.mvcc.KeyValue;
 import java.io.ByteArrayOutputStream;

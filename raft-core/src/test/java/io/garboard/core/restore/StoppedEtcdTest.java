@@ -1,4 +1,4 @@
-package io.garboard.core.backup;
+package io.garboard.core.restore;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -8,6 +8,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.UnknownFieldSet;
 import io.garboard.bolt.BoltWriter;
+import io.garboard.core.backup.PageChunker;
 import io.garboard.core.cluster.ClusterMember;
 import io.garboard.core.command.Command;
 import io.garboard.core.raft.LogPosition;

@@ -1,4 +1,4 @@
-package io.garboard.core.backup;
+package io.garboard.core.restore;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;

@@ -1,4 +1,4 @@
-package io.garboard.core.backup;
+package io.garboard.core.restore;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -7,6 +7,8 @@ import com.google.protobuf.ByteString;
 import io.garboard.bolt.BoltFile;
 import io.garboard.bolt.BoltSource;
 import io.garboard.bolt.BoltWriter;
+import io.garboard.core.backup.LineageStore;
+import io.garboard.core.backup.PageChunker;
 import io.garboard.core.cluster.ClusterMember;
 import io.garboard.core.command.BackupLineage;
 import io.garboard.core.command.EncryptionState;

@@ -1,6 +1,7 @@
-package io.garboard.core.backup;
+package io.garboard.core.restore;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.garboard.core.backup.ClientSnapshots;
 import io.garboard.core.row.Revision;
 import io.garboard.core.storage.Tables;
 import io.garboard.etcd.mvcc.KeyValue;
@@ -10,12 +11,6 @@ import java.util.regex.Pattern;
 
 /** Detects change files: incremental backups that have a snapshot's format, but only the rows after some revision. */
 final class ChangeFiles {
-
-    /**
-     * The empty bucket that marks a change file; it sorts just before {@code key}. A {@code meta} row would not do as a
-     * marker, because older releases would restore it.
-     */
-    static final String MARKER = "garboardChanges";
 
     private static final Pattern NAME =
             Pattern.compile("\\d{8}T\\d{6}Z_r\\d+_after-\\d+_[0-9a-f]+-\\d{8}T\\d{6}Z.*\\.db(\\.gz(\\.aes)?)?");
@@ -36,7 +31,7 @@ final class ChangeFiles {
     }
 
     static void refuse(SavedState state, Path path) throws IOException {
-        if (state.database().buckets().contains(MARKER) || lacksRows(state)) {
+        if (state.database().buckets().contains(ClientSnapshots.CHANGES_MARKER) || lacksRows(state)) {
             throw refusal(path);
         }
     }

@@ -1,10 +1,11 @@
-package io.garboard.core.backup;
+package io.garboard.core.restore;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.garboard.bolt.BoltFile;
 import io.garboard.bolt.BoltSieve;
 import io.garboard.bolt.BoltSource;
+import io.garboard.core.backup.PageChunker;
 import io.garboard.core.row.KeyValueRow;
 import io.garboard.core.row.Revision;
 import java.io.IOException;

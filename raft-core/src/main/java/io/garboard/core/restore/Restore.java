@@ -1,8 +1,10 @@
-package io.garboard.core.backup;
+package io.garboard.core.restore;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import com.google.protobuf.ByteString;
+import io.garboard.core.backup.ClientSnapshots;
+import io.garboard.core.backup.LineageStore;
 import io.garboard.core.command.BackupLineage;
 import io.garboard.core.command.BackupTimeline;
 import io.garboard.core.command.EncryptionState;
@@ -42,13 +44,7 @@ import org.jspecify.annotations.Nullable;
 public final class Restore {
 
     static final String SCHEDULED_COMPACTION = "scheduledCompactRev";
-    static final String FINISHED_COMPACTION = "finishedCompactRev";
-
-    /** The tables that are restored whole, not by revision. Excludes the members, since a new cluster has its own. */
-    static final List<Table> UNVERSIONED_TABLES = Tables.ALL.stream()
-            .filter(table ->
-                    !List.of(Tables.KEY, Tables.MEMBERS, Tables.MEMBERS_REMOVED).contains(table))
-            .toList();
+    static final String FINISHED_COMPACTION = ClientSnapshots.FINISHED_COMPACTION;
 
     /** The {@code meta} rows that are not restored, because they describe the old cluster. */
     private static final Set<String> OMITTED_META_KEYS =
@@ -287,7 +283,7 @@ public final class Restore {
     private void putUnversioned(BackendLoader loader, SavedState before, SavedState after) throws IOException {
         UnversionedRows unversioned = new UnversionedRows(before, after, toRevision);
         unversioned.warning().ifPresent(warnings::add);
-        for (Table table : UNVERSIONED_TABLES) {
+        for (Table table : ClientSnapshots.UNVERSIONED_TABLES) {
             Map<ByteString, ByteString> rows = unversioned.of(table);
             if (table.equals(Tables.ALARM) && !imports) {
                 // The alarms name members of the old cluster. The new members raise their own.

@@ -1,4 +1,4 @@
-package io.garboard.core.backup;
+package io.garboard.core.restore;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;

@@ -1,40 +1,36 @@
-package io.garboard.server.wiring;
+package io.garboard.lifecycle.restore;
 
 import io.garboard.config.ErrorText;
-import io.garboard.core.backup.SavedState;
 import io.garboard.core.compaction.AutoCompaction;
 import io.garboard.core.datadir.DataDir;
 import io.garboard.core.datadir.Name;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.member.RaftMember;
+import io.garboard.core.member.state.ClusterSettings;
+import io.garboard.core.member.state.MemberConfig;
 import io.garboard.core.member.state.MemberEnvironment;
 import io.garboard.core.member.state.MemberObservers;
+import io.garboard.core.node.FaultHandler;
+import io.garboard.core.restore.SavedState;
 import io.garboard.core.service.SnapshotStream;
+import io.garboard.core.wal.Disk;
 import io.garboard.etcd.rpc.SnapshotResponse;
-import io.garboard.lifecycle.restore.Restoration;
+import io.garboard.lifecycle.startup.Bootstrap;
 import io.garboard.lifecycle.startup.Lifecycle;
 import io.garboard.lifecycle.startup.Mode;
 import io.garboard.lifecycle.startup.Need;
 import io.garboard.lifecycle.startup.StartEnvironment;
+import io.garboard.lifecycle.startup.StartFlags;
 import io.garboard.lifecycle.startup.Startup;
-import io.garboard.server.config.ConfigException;
-import io.garboard.server.config.ConfigLoader;
-import io.garboard.server.config.ServerConfig;
-import io.garboard.server.flags.FlagException;
-import io.garboard.server.launch.DataDirectory;
-import io.garboard.server.launch.HaltingFaultHandler;
 import io.garboard.spi.storage.StorageException;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Semaphore;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 
 /**
@@ -43,41 +39,40 @@ import java.util.function.Consumer;
  */
 public final class ScratchMember implements AutoCloseable {
 
+    /**
+     * How the member runs.
+     *
+     * @param flags must force a new cluster
+     * @param cluster the identity that a restore into the directory gets
+     * @param member returns the member's configuration for a plan and a WAL directory
+     */
+    public record Settings(
+            Disk disk,
+            Startup.Host host,
+            StartFlags flags,
+            ClusterSettings base,
+            Bootstrap.Result cluster,
+            BiFunction<Startup.Plan, Path, MemberConfig> member,
+            FaultHandler faults) {}
+
+    private final Settings settings;
     private final Path directory;
-    private final ServerConfig config;
     private final DataDir dir;
-    private final ConfiguredBackends backends;
     private final Consumer<String> warnings;
 
-    public ScratchMember(Path parent, ConfiguredBackends backends, Consumer<String> warnings) throws IOException {
+    public ScratchMember(Path parent, Settings settings, Consumer<String> warnings) throws IOException {
         this.warnings = warnings;
-        this.backends = backends;
+        this.settings = settings;
         directory = Files.createTempDirectory(parent, ".garboard-");
-        config = config(directory, List.of());
-        dir = DataDirectory.at(directory, null);
+        dir = DataDir.of(settings.disk, directory, null);
     }
 
-    /** Returns the backends as configured by the given {@code --plugin-dir} and {@code --backend-option} flags. */
-    public static ConfiguredBackends backends(List<String> backendFlags) throws IOException {
-        return OfflineRestore.backends(config(Path.of("."), backendFlags));
+    public Restoration restoration() {
+        return new Restoration(
+                dir, settings.host.backends(settings.flags.backend()), settings.cluster, StartEnvironment.system());
     }
 
-    private static ServerConfig config(Path directory, List<String> moreFlags) throws IOException {
-        List<String> flags = new ArrayList<>(List.of(
-                "--data-dir=" + directory, "--force-new-cluster", "--unsafe-no-fsync", "--quota-backend-bytes=-1"));
-        flags.addAll(moreFlags);
-        try {
-            return ConfigLoader.validate(ConfigLoader.parse(flags, Map.of()));
-        } catch (ConfigException | FlagException e) {
-            throw new IOException(e.getMessage(), e);
-        }
-    }
-
-    public Restoration restoration() throws IOException {
-        return OfflineRestore.into(config, backends);
-    }
-
-    DataDir dir() {
+    public DataDir dir() {
         return dir;
     }
 
@@ -146,16 +141,11 @@ public final class ScratchMember implements AutoCloseable {
         } catch (IOException e) {
             warnings.accept("delete " + directory + ": " + ErrorText.of(e));
         }
-        new HaltingFaultHandler().halt(reason, cause);
+        settings.faults.halt(reason, cause);
     }
 
     private Lifecycle lifecycle() {
-        return new Lifecycle(
-                dir,
-                config.startFlags(config.backend(), backends.catalog().names()),
-                config.core().cluster(),
-                backends::backends,
-                StartEnvironment.system());
+        return new Lifecycle(dir, settings.flags, settings.base, settings.host, StartEnvironment.system());
     }
 
     private RaftMember start() throws IOException, StorageException {
@@ -167,7 +157,7 @@ public final class ScratchMember implements AutoCloseable {
             Startup.Plan plan = open.plan();
             try {
                 return RaftMember.start(
-                        config.core().member(Objects.requireNonNull(plan.identity()), plan.settings(), dir.wal()),
+                        settings.member.apply(plan, dir.wal()),
                         MemberEnvironment.system(),
                         lifecycle.open(plan),
                         AutoCompaction.off(),

@@ -1,11 +1,13 @@
-package io.garboard.core.backup;
+package io.garboard.core.restore;
 
+import io.garboard.core.backup.StreamAbort;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.garboard.bolt.BoltWriter;
+import io.garboard.core.backup.ClientSnapshots;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.membership.ClusterMembership;
 import io.garboard.core.metrics.DurationObserver;
@@ -426,9 +428,9 @@ class SavedStateTest {
 
     @Test
     void aStreamThatDropsItsLastChunksFails() throws Exception {
-        ClientSnapshot stream = (ClientSnapshot) snapshots().open(() -> 0, REVISIONS, () -> {});
+        SnapshotStream stream = snapshots().open(() -> 0, REVISIONS, () -> {});
         threads.runAll();
-        stream.end(EtcdError.STOPPED);
+        StreamAbort.abort(stream, EtcdError.STOPPED);
 
         assertThat(stream.isComplete()).isFalse();
         assertThat(stream.failure()).isEqualTo(EtcdError.STOPPED);

@@ -1,0 +1,4 @@
+@NullMarked
+package io.garboard.core.restore;
+
+import org.jspecify.annotations.NullMarked;
