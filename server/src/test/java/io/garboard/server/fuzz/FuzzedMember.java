@@ -75,7 +75,8 @@ final class FuzzedMember implements AutoCloseable {
         var unused = new LocalKeyFile(directory.resolve("kek"), new SecureRandom(), InstantSource.system()).create();
         Files.writeString(
                 directory.resolve("encryption.yaml"),
-                "keyService: {provider: local, keyFile: '" + directory.resolve("kek") + "'}");
+                // A rotation would purge the WAL that assertReplays needs.
+                "administrators: [nobody]\nkeyService: {provider: local, keyFile: '" + directory.resolve("kek") + "'}");
         start();
         stop();
         copy(storage(), directory.resolve("first-backend"));
