@@ -83,6 +83,13 @@ final class EtcdWal {
         }
     }
 
+    /** Returns the error for a WAL that lacks the last entry that the database has applied. */
+    static IOException stale(Path directory) {
+        return new IOException("the WAL in " + directory + " ends before the database does, so it is stale or another"
+                + " member's, and the last writes may be missing. If etcd ran with --wal-dir, replace the *.wal files in"
+                + " member/wal with those. Otherwise start etcd on this data, put any key, and stop it with SIGTERM");
+    }
+
     /** Lists the files that have the suffix, sorted by name, which for etcd's files means oldest first. */
     static List<Path> files(Path directory, String suffix) throws IOException {
         if (Files.notExists(directory)) {

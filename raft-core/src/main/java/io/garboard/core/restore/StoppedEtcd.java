@@ -40,16 +40,15 @@ public final class StoppedEtcd {
      * @throws IOException if the database is missing or may lack writes, or if etcd is running
      */
     static Path database(Path directory) throws IOException {
-        return database(directory, EtcdWal.directoryIn(directory));
+        return database(directory, List.of(EtcdWal.directoryIn(directory)));
     }
 
     /** Opens the database of an etcd that ran with {@code --wal-dir}, after the checks of {@link #database(Path)}. */
     public static SavedState openChecked(Path directory, Path walDirectory) throws IOException {
         // Either of two WALs may be the stale one.
-        if (hasWal(EtcdWal.directoryIn(directory))) {
-            var unused = database(directory);
-        }
-        return new SavedState(directory, BoltFile.open(database(directory, walDirectory)));
+        Path usual = EtcdWal.directoryIn(directory);
+        List<Path> wals = hasWal(usual) ? List.of(usual, walDirectory) : List.of(walDirectory);
+        return new SavedState(directory, BoltFile.open(database(directory, wals)));
     }
 
     public static boolean hasWal(Path walDirectory) throws IOException {
@@ -57,14 +56,25 @@ public final class StoppedEtcd {
                 && !EtcdWal.files(walDirectory, ".wal").isEmpty();
     }
 
-    private static Path database(Path directory, Path walDirectory) throws IOException {
+    private static Path database(Path directory, List<Path> walDirectories) throws IOException {
         Path database = databaseIn(directory);
         if (!Files.isRegularFile(database)) {
             throw new IOException(directory + " is neither an etcd data directory nor a snapshot file");
         }
+        boolean hasCurrentWal = false;
+        for (Path walDirectory : walDirectories) {
+            hasCurrentWal |= checkedTail(directory, walDirectory).reachesApplied();
+        }
+        if (!hasCurrentWal) {
+            throw EtcdWal.stale(walDirectories.get(walDirectories.size() - 1));
+        }
+        return database;
+    }
+
+    private static EtcdWalTail checkedTail(Path directory, Path walDirectory) throws IOException {
         // Check that etcd is stopped. A shared lock also works in a read-only directory.
         lock(directory, new EtcdWal(walDirectory), true).close();
-        try (BoltFile file = BoltFile.open(database)) {
+        try (BoltFile file = BoltFile.open(databaseIn(directory))) {
             long applied = applied(file);
             EtcdWalTail tail = new EtcdWalTail(applied);
             var unused = new EtcdWal(walDirectory).read(applied, tail);
@@ -75,12 +85,8 @@ public final class StoppedEtcd {
                                 + ", because etcd was not shut down cleanly: start it once more, and stop it"
                                 + " with SIGTERM. If this error stays, as it can with etcd 3.4, put any key before you stop it");
             }
-            if (!tail.reachesApplied() && !hasWal(EtcdWal.directoryIn(directory))) {
-                throw new IOException("the WAL in " + walDirectory + " ends before the database does, so it is stale or"
-                        + " another member's, and the last writes may be missing: check --wal-dir");
-            }
+            return tail;
         }
-        return database;
     }
 
     private static Path databaseIn(Path directory) {

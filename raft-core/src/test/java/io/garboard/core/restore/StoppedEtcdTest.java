@@ -236,6 +236,28 @@ class StoppedEtcdTest {
         assertThatThrownBy(() -> StoppedEtcd.database(directory)).hasMessageContaining("--wal-dir");
     }
 
+    /** A copy from before the WAL was moved to --wal-dir. */
+    @Test
+    void aWalThatEndsBeforeTheDatabaseIsRefused() throws IOException {
+        append(1, proto(1, 1, 2, 9));
+        entry(9, put("old"));
+        assertThatThrownBy(this::log).hasMessageContainingAll("ends before", "--wal-dir");
+        assertThatThrownBy(() -> StoppedEtcd.database(directory)).hasMessageContaining("ends before");
+        Path usual = directory.resolve("member/wal");
+        Path own = Files.createDirectory(directory.resolve("own"));
+        Files.copy(usual.resolve("0.wal"), own.resolve("0.wal"));
+        assertThatThrownBy(() -> StoppedEtcd.openChecked(directory, own).close())
+                .hasMessageContaining("ends before");
+
+        // Either WAL may be the current one.
+        entry(10, put("applied"));
+        StoppedEtcd.openChecked(directory, own).close();
+        Path stale = Files.move(own, directory.resolve("stale"));
+        Files.move(usual, own);
+        Files.move(stale, usual);
+        StoppedEtcd.openChecked(directory, own).close();
+    }
+
     private List<Long> members() throws IOException {
         return log().members().stream().map(ClusterMember::id).toList();
     }
@@ -372,6 +394,7 @@ class StoppedEtcdTest {
     void aWalWithoutItsBeginningNeedsASnapshot() throws IOException {
         append(1, proto(1, 1, 2, 9));
         entry(9, ByteString.EMPTY);
+        entry(10, ByteString.EMPTY);
         assertThat(members()).containsExactly(1L, 2L);
         ByteString snapshot = proto(2, proto(1, proto(1, 1), 2, 8));
         CRC32C sum = new CRC32C();

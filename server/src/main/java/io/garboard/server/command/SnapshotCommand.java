@@ -137,7 +137,7 @@ final class SnapshotCommand {
             @Option(
                             names = "--skip-hash-check",
                             description =
-                                    "CAN LOSE WRITES: skip the integrity check, for a database copied from a data directory. For a data directory of Garboard, also ignore a missing or corrupt WAL.")
+                                    "CAN LOSE WRITES: skip the integrity check, for a database copied from a data directory. For a data directory of Garboard, also ignore a missing, corrupt or stale WAL.")
                     boolean skipHashCheck)
             throws IOException {
         long bump = member.bump(output)

@@ -84,7 +84,7 @@ class StoppedMemberReaderTest {
             lost entries             | fails lost acknowledged | fails lost acknowledged | 3 lost acknowledged
             corrupt WAL              | fails corrupt           | 3 only the backend      | 3 corrupt
             no WAL                   | fails no WAL            | 3 only the backend      | fails no WAL
-            stale WAL                | 3 may be missing        | 3 may be missing        | fails may be missing
+            stale WAL                | fails may be missing    | 3 may be missing        | fails may be missing
             lost disk                | 3 gone on without it    | 3 gone on without it    | fails
             swap while copying       | 3                       | 3                       | 3
             swap between the renames | 3                       | 3                       | 3

@@ -53,9 +53,9 @@ public record StoppedMemberReader(ScratchMember.Settings settings) {
 
     /** Decides which faults of the WAL are errors, and which are warnings. */
     public enum Purpose {
-        /** Refuses a WAL that is missing, is corrupt or has lost entries. */
+        /** Refuses a WAL that is missing, is corrupt, has lost entries or is behind the backend. */
         RESTORE,
-        /** Reads only the backend, instead of failing, if the WAL is missing, corrupt or obsolete. */
+        /** Reads only the backend, instead of failing, if the WAL is missing, corrupt, stale or obsolete. */
         LENIENT_RESTORE,
         /** Reads the state that {@code --force-new-cluster} would serve. Fails if the WAL is behind the backend. */
         EXPORT
@@ -97,10 +97,10 @@ public record StoppedMemberReader(ScratchMember.Settings settings) {
                         && !state.dir().has(Name.INSTALL);
                 boolean hasAll = last != null && applied.index() >= last.index();
                 if (hasAll && !applied.equals(last) && !state.dir().has(Name.INSTALL)) {
-                    if (purpose == Purpose.EXPORT) {
-                        throw new IOException(
-                                STALE_WAL
-                                        + ". To take the backend alone, run garboard snapshot restore on this directory, and export the result");
+                    if (purpose != Purpose.LENIENT_RESTORE) {
+                        throw new IOException(STALE_WAL
+                                + ". To take the backend alone, run garboard snapshot restore --skip-hash-check on this directory"
+                                + (purpose == Purpose.EXPORT ? ", and export the result" : ""));
                     }
                     warnings.accept(STALE_WAL);
                 }

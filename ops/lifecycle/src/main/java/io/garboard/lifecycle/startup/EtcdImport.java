@@ -101,8 +101,9 @@ public final class EtcdImport implements Waiter<Step>, Closeable {
     public static void checkLayout(DataDir dir) throws IOException {
         Path root = dir.root();
         if (dir.hasOwnWalDirectory()) {
-            throw new IOException("etcd's data cannot be imported with --wal-dir: move etcd's WAL files to "
-                    + DataDir.of(dir.disk(), root, null).wal() + ", and start without the flag");
+            throw new IOException("etcd's data cannot be imported with --wal-dir: move etcd's *.wal files to "
+                    + DataDir.of(dir.disk(), root, null).wal()
+                    + ", in place of any that are there, and start without the flag");
         }
         for (Path part : List.of(dir.path(Name.MEMBER), dir.path(Name.WAL), dir.path(Name.SNAP))) {
             // With a link or mount point, the imported data would silently end up on a different disk than etcd's.
