@@ -181,7 +181,7 @@ public record StartPolicy(DirState state, @Nullable Finding finding, StartFlags 
 
         } else if (isCorrupt()) {
             boolean hasPeers = state.replaceable() && !force;
-            boolean hasSource = hasPeers || (state.walFromStart() && !state.rebuilding());
+            boolean hasSource = hasPeers || (state.walFromStart() && !isRebuilt());
             return hasSource ? new Step.Quarantine(hasPeers) : new Step.Salvage(flags.dropDamagedRows());
         } else if (force && hasFinding(Finding.Kind.INCOMPLETE_BACKEND)) {
             KeptCopy copy = state.copies().stream()
@@ -269,6 +269,11 @@ public record StartPolicy(DirState state, @Nullable Finding finding, StartFlags 
         return flags.installed().contains(state.backend()) && !(isNew && flags.backendNamed())
                 ? state.backend()
                 : flags.backend();
+    }
+
+    /** Whether a repair has replaced the backend. The marker alone does not tell: it is written before the move. */
+    private boolean isRebuilt() {
+        return state.rebuilding() && state.copies().stream().anyMatch(copy -> copy.temporary() && copy.hasBackend());
     }
 
     private boolean isCorrupt() {

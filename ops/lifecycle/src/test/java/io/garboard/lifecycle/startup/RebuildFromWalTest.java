@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.garboard.core.datadir.BackendOpener;
 import io.garboard.core.datadir.DataDir;
+import io.garboard.core.datadir.KeptCopy;
 import io.garboard.core.datadir.Markers;
 import io.garboard.core.datadir.MemoryBackends;
 import io.garboard.core.datadir.Name;
+import io.garboard.core.datadir.Swap;
 import io.garboard.core.member.state.ClusterSettings;
 import io.garboard.core.raft.Entry;
 import io.garboard.core.raft.EntryType;
@@ -18,6 +20,7 @@ import io.garboard.core.storage.Tables;
 import io.garboard.core.storage.VerifiedStorage;
 import io.garboard.core.wal.DiskFile;
 import io.garboard.core.wal.FaultDisk;
+import io.garboard.core.wal.MarkerFiles;
 import io.garboard.core.wal.WalEnvironment;
 import io.garboard.core.wal.WalIdentity;
 import io.garboard.core.wal.WalOptions;
@@ -50,6 +53,19 @@ class RebuildFromWalTest {
         start(false, false);
 
         assertThat(dir.has(Name.REBUILD)).isTrue();
+    }
+
+    @Test
+    void aRepairThatWasKilledBeforeItMovedTheBackendIsRepeated() throws Exception {
+        createCorruptMember(5, 5);
+        var unused = new Swap(dir).copyWal(true);
+        dir.disk().createDirectories(dir.path(Name.SNAP));
+        new MarkerFiles(dir.disk(), dir.path(Name.SNAP)).add(Name.REBUILD.text());
+
+        start(false, false);
+
+        assertThat(dir.isUsed(Name.STORAGE)).isFalse();
+        assertThat(dir.copies()).anyMatch(KeptCopy::hasBackend);
     }
 
     @Test
