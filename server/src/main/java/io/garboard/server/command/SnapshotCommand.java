@@ -1,15 +1,20 @@
 package io.garboard.server.command;
 
+import com.google.protobuf.ByteString;
 import io.garboard.client.MemberClient;
 import io.garboard.client.SnapshotSave;
+import io.garboard.config.ErrorText;
 import io.garboard.core.restore.SavedState;
 import io.garboard.core.restore.SavedState.Summary;
+import io.garboard.etcd.rpc.KVGrpc;
+import io.garboard.etcd.rpc.RangeRequest;
 import io.garboard.lifecycle.restore.Restoration;
 import io.garboard.lifecycle.restore.StoppedMemberReader;
 import io.garboard.server.wiring.OfflineRestore;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import picocli.CommandLine.Command;
@@ -23,19 +28,49 @@ final class SnapshotCommand {
 
     private static final String FILE = "A snapshot of Garboard or etcd.";
 
-    @Command(description = "Save a snapshot of a running member, in etcd's format.")
+    @Command(
+            description =
+                    "Save a snapshot of a running member, in etcd's format. Of several endpoints, it takes the first that has every acknowledged write.")
     void save(
             @Mixin Output output,
             @Mixin MemberConnection member,
             @Parameters(paramLabel = "FILE", description = "The file to write.") Path file)
             throws IOException {
-        try (MemberClient client = member.open();
+        try (MemberClient client = openCurrent(member);
                 Progress progress = output.progress("to save")) {
             SnapshotSave.run(client, file, progress::left);
         }
         output.result(
                 "Snapshot saved at " + file,
                 Output.object().put("file", file.toString()).put("sizeBytes", Files.size(file)));
+    }
+
+    /**
+     * Connects to the first member that completes a linearizable read, since one that is cut off would save its old
+     * state. A single endpoint is taken as it is: after the loss of a quorum, its state is what the operator wants.
+     */
+    private static MemberClient openCurrent(MemberConnection member) throws IOException {
+        List<String> endpoints = member.endpoints();
+        if (endpoints.size() == 1) {
+            return member.open();
+        }
+        RangeRequest read = RangeRequest.newBuilder()
+                .setKey(ByteString.copyFromUtf8("health"))
+                .setCountOnly(true)
+                .build();
+        List<String> refusals = new ArrayList<>();
+        for (String endpoint : endpoints) {
+            MemberClient client = member.open(endpoint);
+            try {
+                client.call(KVGrpc.getRangeMethod().getFullMethodName(), read, response -> {});
+                return client;
+            } catch (IOException e) {
+                client.close();
+                refusals.add(endpoint + ": " + ErrorText.of(e));
+            }
+        }
+        throw new IOException("no member can confirm that it has the latest writes (" + String.join("; ", refusals)
+                + "). To save a member without a quorum, give only its endpoint");
     }
 
     @Command(description = "Print a snapshot's hash, revision, number of live keys and size.")

@@ -125,6 +125,31 @@ class SnapshotTest {
         Tool.of(target.kind()).output(arguments.toArray(String[]::new));
     }
 
+    @Test
+    void ofSeveralEndpointsOnlyOneWithAQuorumIsSaved() throws Exception {
+        Path file = directory.resolve("saved");
+        try (ServerProcess cutOff = ServerProcess.launchSmall(ServerKind.firstUnderTest());
+                ServerProcess current = ServerProcess.launchSmall(ServerKind.firstUnderTest());
+                EtcdClient client = current.connect()) {
+            // A second voter that never starts takes the quorum away.
+            new Etcdctl(cutOff.endpoint()).insist("member", "add", "absent", "--peer-urls=http://127.0.0.1:1");
+            long revision = put(client, "late", 10, 0);
+            String stale = "--endpoints=" + cutOff.endpoint();
+
+            assertThat(Tool.GARBOARD
+                            .run("snapshot", "save", file.toString(), stale + ",127.0.0.1:1")
+                            .err())
+                    .contains("give only its endpoint");
+            assertThat(file).doesNotExist();
+
+            Tool.GARBOARD.output("snapshot", "save", file.toString(), stale + "," + current.endpoint());
+            assertThat(revision(file)).isEqualTo(revision);
+
+            Tool.GARBOARD.output("snapshot", "save", file.toString(), stale);
+            assertThat(revision(file)).isLessThan(revision);
+        }
+    }
+
     /** Whoever watches has to notice that the past is another one. */
     @Test
     void restoreCanBumpTheRevision() throws Exception {
