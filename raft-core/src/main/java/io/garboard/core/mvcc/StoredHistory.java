@@ -43,8 +43,8 @@ final class StoredHistory implements EventHistory {
         if (fromRevision < index.compactedRevision()) {
             return null;
         }
-        BatchBuilder builder =
-                new BatchBuilder(snapshot, Math.max(index.compactedRevision(), 0), revisionsMax, bytesMax);
+        BatchBuilder builder = new BatchBuilder(
+                snapshot, fromRevision, Math.max(index.compactedRevision(), 0), revisionsMax, bytesMax);
         try (RowReader rows = storage.read();
                 RowCursor cursor = rows.scan(
                         Tables.KEY,
@@ -55,7 +55,39 @@ final class StoredHistory implements EventHistory {
                 more = builder.add(cursor.key(), cursor);
             }
         }
-        return fromRevision < index.compactedRevision() ? null : builder.finish(fromRevision);
+        Batch batch = builder.finish(fromRevision);
+        if (builder.hasGap(batch)) {
+            requireRows(snapshot, fromRevision, batch.lastRevision());
+        }
+        return fromRevision < index.compactedRevision() ? null : batch;
+    }
+
+    /**
+     * Fails if a row that the index lists for these revisions has vanished. A gap alone proves nothing, since a salvage
+     * leaves some. Visits every key.
+     */
+    private void requireRows(IndexSnapshot snapshot, long from, long to) throws StorageException {
+        List<byte[]> rowKeys = new ArrayList<>();
+        snapshot.walk(KeyRange.ALL, false, entry -> {
+            long[] list = entry.revisions();
+            for (int at = RevisionList.find(list, to); at >= 0 && RevisionList.main(list, at) >= from; at--) {
+                long main = RevisionList.main(list, at);
+                long sub = RevisionList.sub(list, at);
+                rowKeys.add(
+                        RevisionList.isTombstone(list, at)
+                                ? Revision.tombstoneKey(main, sub)
+                                : Revision.key(main, sub));
+            }
+            return true;
+        });
+        try (RowReader rows = storage.read()) {
+            for (byte[] rowKey : rowKeys) {
+                // Check the compaction after the read: it may have deleted the row meanwhile.
+                if (rows.get(Tables.KEY, rowKey) == null && Revision.mainOf(rowKey) > index.compactedRevision()) {
+                    throw ReadTxn.missing(Revision.mainOf(rowKey), Revision.subOf(rowKey));
+                }
+            }
+        }
     }
 
     /** Finds the keys through the index, so the cost depends on the range, not on how much the revision changed. */
@@ -112,6 +144,7 @@ final class StoredHistory implements EventHistory {
     private final class BatchBuilder {
         private final IndexSnapshot index;
         private final long compactedRevision;
+        private final long firstWhole;
         private final int revisionsMax;
         private final long bytesMax;
         private final KeyValueRow fields = new KeyValueRow();
@@ -121,8 +154,11 @@ final class StoredHistory implements EventHistory {
         private long bytes;
         private long deletionBytes;
         private boolean full;
+        private boolean skipsSub;
 
-        BatchBuilder(IndexSnapshot index, long compactedRevision, int revisionsMax, long bytesMax) {
+        BatchBuilder(IndexSnapshot index, long fromRevision, long compactedRevision, int revisionsMax, long bytesMax) {
+            // Revision 1 has no row, and the compacted one may have lost some.
+            this.firstWhole = Math.max(Math.max(fromRevision, 2), compactedRevision + 1);
             this.index = index;
             this.compactedRevision = compactedRevision;
             this.revisionsMax = revisionsMax;
@@ -141,6 +177,7 @@ final class StoredHistory implements EventHistory {
                 main = rowMain;
                 deletionBytes = 0;
             }
+            skipsSub |= main >= firstWhole && Revision.subOf(rowKey) != events.size();
             byte[] row = cursor.value();
             bytes += row.length;
             events.add(event(rowKey, row));
@@ -161,6 +198,14 @@ final class StoredHistory implements EventHistory {
             }
             endRevision();
             return new Batch(changes, full ? main : index.revision());
+        }
+
+        /** Whether a revision of the finished batch has no rows, or lacks one before its last. */
+        boolean hasGap(Batch batch) {
+            long whole = changes.stream()
+                    .filter(change -> change.revision() >= firstWhole)
+                    .count();
+            return skipsSub || whole <= batch.lastRevision() - firstWhole;
         }
 
         private Event event(byte[] rowKey, byte[] row) throws StorageException {

@@ -6,12 +6,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.metrics.DurationObserver;
+import io.garboard.core.row.Revision;
 import io.garboard.core.storage.BackendCommitLoop;
 import io.garboard.core.storage.BufferLimits;
 import io.garboard.core.storage.BufferedStorage;
 import io.garboard.core.storage.CountedValues;
 import io.garboard.core.storage.InMemoryStorage;
 import io.garboard.core.storage.StorageFaultListener.Decision;
+import io.garboard.core.storage.Tables;
 import io.garboard.etcd.mvcc.KeyValue;
 import io.garboard.etcd.rpc.DeleteRangeRequest;
 import io.garboard.etcd.rpc.PutRequest;
@@ -21,9 +23,12 @@ import io.garboard.etcd.rpc.TxnRequest;
 import io.garboard.etcd.wire.RangeResponse;
 import io.garboard.spi.storage.StorageException;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class MvccStoreTest {
 
@@ -76,6 +81,43 @@ class MvccStoreTest {
         RangeRequest request =
                 RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).build();
         return store.range(request, MvccModel::header, null, MvccModel.budget()).value();
+    }
+
+    /** Writes revisions 2 to 5, and deletes a row behind the index's back. Revision 3 deletes a key, and 4 puts two. */
+    private void loseRow(byte[] rowKey) throws StorageException {
+        putAlone("a", "v");
+        store.beginBatch();
+        store.deleteKeys(List.of(new byte[] {'a'}));
+        TxnRequest.Builder two = TxnRequest.newBuilder();
+        two.addSuccessBuilder().setRequestPut(put("b", "v"));
+        two.addSuccessBuilder().setRequestPut(put("c", "v"));
+        store.txn(two.build(), MvccModel::header, MvccModel.budget());
+        store.endBatch();
+        putAlone("d", "v");
+        storage.delete(Tables.KEY, rowKey);
+        storage.flush().join();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {2, 3, 4, 5})
+    void historyDoesNotSkipAVanishedRow(int revision) throws Exception {
+        loseRow(revision == 3 ? Revision.tombstoneKey(3, 0) : Revision.key(revision, 0));
+
+        assertThatThrownBy(() -> store.history().read(1, 100, 1 << 20))
+                .isInstanceOf(StorageException.class)
+                .hasMessageContaining("revision " + revision + ".0");
+    }
+
+    /** As after --drop-damaged-rows, which rebuilds the index. */
+    @Test
+    void historyPassesARevisionThatTheIndexLacksToo() throws Exception {
+        loseRow(Revision.tombstoneKey(3, 0));
+
+        EventHistory history = new MvccStore(storage, new ModelLeases(Set.of())).history();
+
+        assertThat(Objects.requireNonNull(history.read(1, 100, 1 << 20)).changes())
+                .map(RevisionEvents::revision)
+                .containsExactly(2L, 4L, 5L);
     }
 
     /** A compaction deletes at its own pace on each member, and nobody may take that for damage. */
