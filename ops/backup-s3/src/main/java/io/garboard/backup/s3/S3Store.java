@@ -85,16 +85,15 @@ record S3Store(RegionalClient s3, String bucket, String prefix, UploadEncryption
     }
 
     private Optional<String> firstKey(String under) throws IOException {
-        return call(
-                "its objects cannot be listed",
-                client ->
-                        client
-                                .listObjectsV2Paginator(request ->
-                                        request.bucket(bucket).prefix(under).maxKeys(1))
-                                .contents()
-                                .stream()
-                                .findFirst()
-                                .map(S3Object::key));
+        return call("its objects cannot be listed", client -> {
+            for (var response : client.listObjectsV2Paginator(
+                    request -> request.bucket(bucket).prefix(under).maxKeys(1))) {
+                if (!contents(response).isEmpty()) {
+                    return Optional.of(response.contents().get(0).key());
+                }
+            }
+            return Optional.empty();
+        });
     }
 
     /** Whether this is an S3 Express directory bucket. */
@@ -147,8 +146,21 @@ record S3Store(RegionalClient s3, String bucket, String prefix, UploadEncryption
         });
     }
 
+    /** The SDK takes any XML with status 200, and an empty body, for a listing in which every field is absent. */
+    private static List<S3Object> contents(ListObjectsV2Response response) {
+        if (response.name() == null
+                && response.keyCount() == null
+                && response.isTruncated() == null
+                && !hasToken(response)
+                && response.contents().isEmpty()) {
+            throw SdkClientException.create("the response is not a listing, but perhaps a proxy's placeholder page."
+                    + " Check store.endpoint, and what is in front of the S3 server");
+        }
+        return response.contents();
+    }
+
     private static List<StoredFile> files(ListObjectsV2Response response, String listedPrefix) {
-        return response.contents().stream()
+        return contents(response).stream()
                 .map(object -> new StoredFile(object.key().substring(listedPrefix.length()), object.size()))
                 .toList();
     }

@@ -114,6 +114,25 @@ final class S3RequestsTest {
         exchange.respond(200, "x", body.length(), body);
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"", "<!DOCTYPE html><html><body><p>Back soon.</p></body></html>", "<html/>", "ok"})
+    void aPlaceholderPageIsNoEmptyListing(String page) throws Exception {
+        try (ScriptedServer server = new ScriptedServer(exchange -> exchange.respond(200, "x", page.length(), page));
+                BackupStore store = server.openStore(directory, Map.of())) {
+            assertThatThrownBy(store::list).isInstanceOf(IOException.class);
+            assertThatThrownBy(() -> store.listAfter("")).isInstanceOf(IOException.class);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"<Name>bucket</Name>", "<KeyCount>0</KeyCount>", "<IsTruncated>false</IsTruncated>"})
+    void aTerseListingCanBeEmpty(String field) throws Exception {
+        try (ScriptedServer server = new ScriptedServer(exchange -> list(exchange, field));
+                BackupStore store = server.openStore(directory, Map.of())) {
+            assertThat(store.list()).isEmpty();
+        }
+    }
+
     /** A server that knows only the first version of listings. */
     @Test
     void aListingThatIsCutOffFails() throws Exception {
