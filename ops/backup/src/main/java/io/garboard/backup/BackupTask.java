@@ -43,6 +43,7 @@ public final class BackupTask implements AutoCloseable {
     final KeyCheck keys;
     final StoreProbe probe;
     final SharingCheck sharing;
+    final ClaimCheck claims;
     private final BackupLoop timelineLoop;
     private final BackupLoop captureLoop;
     private final BackupLoop uploadLoop;
@@ -90,6 +91,7 @@ public final class BackupTask implements AutoCloseable {
         keys = new KeyCheck(spool, store, config.testEvery(), restorer, clock);
         probe = new StoreProbe(spool, store, config.changesEvery(), clock);
         sharing = new SharingCheck(store, clock);
+        claims = new ClaimCheck(spool, capture, store, config.changesEvery(), clock);
         timelineLoop = new BackupLoop("timeline", timelines::followLeadership);
         captureLoop = new BackupLoop("read-changes", capture::step);
         uploadLoop = new BackupLoop("save-changes", upload::step);
@@ -106,6 +108,7 @@ public final class BackupTask implements AutoCloseable {
                     if (timeline().isEmpty()) {
                         sharing.step();
                     }
+                    claims.step();
                     probe.step();
                 }),
                 new BackupLoop("test", () -> {

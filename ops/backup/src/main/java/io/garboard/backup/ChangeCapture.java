@@ -13,11 +13,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Periodically writes the member's latest changes to a file in the {@link ChangeSpool}, even while the backup store is
- * down. Confined to one thread, except for {@link #request}.
+ * down. Confined to one thread, except for {@link #request} and {@link #requireFile}.
  */
 final class ChangeCapture {
 
@@ -30,6 +31,7 @@ final class ChangeCapture {
     private final InstantSource clock;
     private final Interval interval = new Interval();
     private final AtomicLong requestedRevision = new AtomicLong();
+    private final AtomicBoolean isUrgent = new AtomicBoolean();
 
     ChangeCapture(SavedMember member, ChangeSpool spool, Duration every, PlaintextHold hold, InstantSource clock) {
         this.member = member;
@@ -44,7 +46,16 @@ final class ChangeCapture {
         requestedRevision.accumulateAndGet(revision, Math::max);
     }
 
+    /** Makes the next step write a file, even if nothing has changed. */
+    void requireFile() {
+        spool.requireFile();
+        isUrgent.set(true);
+    }
+
     void step() throws IOException, InterruptedException {
+        if (isUrgent.getAndSet(false)) {
+            interval.end();
+        }
         Instant now = clock.instant();
         spool.yieldSpace(now);
         Position from = spool.position();
