@@ -16,8 +16,7 @@ listen-client-urls: http://127.0.0.1:2379
 advertise-client-urls: http://127.0.0.1:2379
 listen-peer-urls: http://127.0.0.1:2380
 initial-advertise-peer-urls: http://127.0.0.1:2380
-# Looked at when the data directory is empty. To make one cluster of several machines: stop the service on each, delete
-# /var/lib/garboard/member, name all members here on each, and start it.
+# Looked at when the data directory is empty. For a cluster of several machines, name all members here before the first start.
 initial-cluster: default=http://127.0.0.1:2380
 
 # Health and metrics without TLS, for probes and for Prometheus.
