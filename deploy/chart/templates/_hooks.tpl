@@ -74,3 +74,8 @@ spec:
 {{- define "garboard.otherValues" }}
 {{- list .Chart.Version (omit .Values "restore" "continueFrom" "forceRollout") | toJson | sha256sum }}
 {{- end }}
+
+{{- /* The id of the Events cluster's decision. It changes with the id of either recovery setting. */}}
+{{- define "garboard.recoveryId" }}
+{{- list (.Values.restore).id (.Values.continueFrom).id | toJson | sha256sum | trunc 16 | print "disposable-" }}
+{{- end }}

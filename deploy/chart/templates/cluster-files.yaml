@@ -11,7 +11,7 @@
 {{- end }}
 {{- /* Events have no backups. After either decision they continue with whatever is left, unless they have a quorum. */}}
 {{- if or $v.restore $v.continueFrom }}
-  {{- $id := list ($v.restore).id ($v.continueFrom).id | toJson | sha256sum | trunc 16 | print "disposable-" }}
+  {{- $id := include "garboard.recoveryId" . }}
   {{- $_ := set $events "continue-from" (dict "id" $id "member" (($v.continueFrom).member | default (print $name "-0"))) }}
 {{- end -}}
 # Running members reload these files when they change.

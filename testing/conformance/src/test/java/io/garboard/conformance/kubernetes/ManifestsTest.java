@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.assertj.core.api.Assertions.contentOf;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
@@ -38,6 +39,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The examples and the chart, against the API server that {@code bin/local-apiserver} starts. */
 @Tag("conformance")
@@ -281,6 +283,32 @@ class ManifestsTest {
                         .isThrownBy(() -> render("bad", "--set=" + values))
                         .withMessageContaining(error)
                         .withMessageNotContaining("hunter2"));
+    }
+
+    @Test
+    void aPeriodThatMayMeanMonthsIsRejected() throws Exception {
+        assumeThat(Binaries.isInstalled("helm")).isTrue();
+        assertThat(render("g", "--set=backup.store.type=s3,backup.keep=1h30m")).contains("1h30m");
+        assertThatIOException()
+                .isThrownBy(() -> render("g", "--set=backup.store.type=s3,backup.keepDaily=6m"))
+                .withMessageContaining("minutes or months");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"restore.id=a", "continueFrom.id=a,continueFrom.member=g-0"})
+    void aRollbackStartsNoRecovery(String setting) throws Exception {
+        assumeThat(Binaries.isInstalled("helm")).isTrue();
+        String values = "--set=backup.store.type=s3";
+        String hook = render("g", values + "," + setting, "--show-only=templates/hook-rollback.yaml");
+        assertThat(hook).contains("helm.sh/hook: pre-rollback\n").doesNotContain("component: hook");
+        String command = hook.replaceAll("(?s).*\n +command: ([^\n]*).*", "$1");
+        ProcessBuilder job = new ProcessBuilder(new ObjectMapper().readValue(command, String[].class))
+                .redirectOutput(ProcessBuilder.Redirect.DISCARD);
+
+        for (String now : List.of("image=other", "restore.id=b", setting)) {
+            job.environment().put("NOW", render("g", values + "," + now, "--show-only=templates/cluster-files.yaml"));
+            assertThat(job.start().waitFor()).as(now).isEqualTo(now.equals(setting) ? 0 : 1);
+        }
     }
 
     /** Argo CD leaves hooks out of its comparison. */
