@@ -64,6 +64,14 @@ public record HiddenBackups(boolean areEncrypted, List<BackupFile> files, List<T
                 links);
     }
 
+    /** Whether the lineage of a readable file goes on in these backups. */
+    boolean continues(BackupFile readable) {
+        return links.stream()
+                .anyMatch(link -> link.continues()
+                        && link.parent().equals(readable.timeline())
+                        && link.index() >= readable.index());
+    }
+
     /** Names the newest of these backups, and says how to read it. Returns empty if there are none. */
     public Optional<String> describe() {
         return files.stream()

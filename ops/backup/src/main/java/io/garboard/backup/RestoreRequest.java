@@ -18,7 +18,7 @@ public record RestoreRequest(
         @Nullable String timeline,
         Shortfall shortfall) {
 
-    /** What to do if the backups that can be read may end before the wanted state. */
+    /** What to do if the backups end before the wanted time. */
     public enum Shortfall {
         /** A person reads the plan's warnings. */
         WARN,
@@ -35,8 +35,8 @@ public record RestoreRequest(
         Catalog narrowed = clusterId == null ? catalog : catalog.of(clusterId);
         RestorePlan plan =
                 RestorePlan.of(catalog, timeline == null ? narrowed.heads() : List.of(narrowed.find(timeline)), target);
+        requireNothingHidden(catalog.hiddenAfter(plan.end()), plan.end());
         if (shortfall == Shortfall.REFUSE) {
-            requireNothingHidden(catalog.hiddenAfter(plan.end()));
             if (target instanceof RestoreTarget.AtTime at) {
                 at.requireCovered(plan);
             }
@@ -51,13 +51,16 @@ public record RestoreRequest(
     }
 
     /** Throws if the wanted state may be in backups that this configuration cannot read. */
-    private void requireNothingHidden(HiddenBackups later) throws IOException {
-        boolean isWanted = target instanceof RestoreTarget.AtTime at
-                ? later.files().stream().anyMatch(file -> !file.time().isAfter(at.time()))
-                : target instanceof RestoreTarget.Newest && timeline == null;
+    private void requireNothingHidden(HiddenBackups later, BackupFile end) throws IOException {
+        boolean isWanted = later.files().stream()
+                .filter(file -> clusterId == null || file.label().clusterId() == clusterId)
+                .anyMatch(file -> target instanceof RestoreTarget.AtTime at
+                        ? !file.time().isAfter(at.time())
+                        : target instanceof RestoreTarget.Newest && (timeline == null || later.continues(end)));
         Optional<String> description = later.describe();
         if (isWanted && description.isPresent()) {
-            throw new IOException("the store may have a later state: " + description.get());
+            throw new IOException("the store may have a later state: " + description.get() + ", or ask for revision "
+                    + end.revision() + " by its number");
         }
     }
 }

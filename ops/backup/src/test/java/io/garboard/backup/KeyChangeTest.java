@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -69,6 +70,29 @@ class KeyChangeTest {
         assertThat(warnings).singleElement().asString().contains("revision 20", "keyService");
     }
 
+    private RestorePlan request(
+            BackupStore store, RestoreTarget target, @Nullable Long clusterId, @Nullable String timeline)
+            throws Exception {
+        return new RestoreRequest(target, clusterId, timeline, RestoreRequest.Shortfall.WARN)
+                .plan(store, Catalog.read(store));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void anEarlierConfigurationRestoresOnlyAnEarlierRevision(boolean wasEncrypted) throws Exception {
+        SteppedWriter writer = switched(wasEncrypted, Duration.ZERO);
+        BackupStore earlier = open(wasEncrypted);
+        RestorePlan old = request(earlier, new RestoreTarget.AtRevision(10), null, null);
+
+        assertThatThrownBy(() -> request(earlier, NEWEST, null, null))
+                .hasMessageContainingAll("revision 20", "keyService");
+        assertThatThrownBy(() -> request(earlier, NEWEST, 7L, old.lineage().timeline()))
+                .hasMessageContaining("revision 20");
+        assertThatThrownBy(() -> request(earlier, new RestoreTarget.AtTime(writer.now.plusSeconds(1)), null, null))
+                .hasMessageContaining("revision 20");
+        assertThat(request(writer.store, NEWEST, null, null).revision()).isEqualTo(20);
+    }
+
     @Test
     void linksOutrankAClockThatWasSetBack() throws Exception {
         SteppedWriter writer = switched(true, Duration.ofHours(-1));
@@ -101,6 +125,9 @@ class KeyChangeTest {
         assertThat(Catalog.outline(drill.store).hiddenAfterAll().describe())
                 .hasValueSatisfying(text -> assertThat(text).contains("revision 10"));
         assertThat(drill.plan(NEWEST).warnings()).singleElement().asString().contains("revision 10");
+        assertThatThrownBy(() -> request(drill.store, NEWEST, null, null)).hasMessageContaining("revision 10");
+        assertThat(request(drill.store, NEWEST, null, drill.timeline()).revision())
+                .isEqualTo(revision);
     }
 
     @Test

@@ -287,7 +287,10 @@ final class BackupCommand {
             ObjectNode json = Output.object();
             ArrayNode verified = json.putArray("verified");
             for (StoredLineage lineage : lineages) {
-                RestorePlan plan = RestorePlan.of(catalog, List.of(lineage), new RestoreTarget.Newest());
+                String timeline = lineages.size() > 1 ? lineage.timeline() : flags.timeline;
+                RestorePlan plan = new RestoreRequest(
+                                new RestoreTarget.Newest(), flags.clusterId(), timeline, Shortfall.WARN)
+                        .plan(store, catalog);
                 ChainReader.Result result = output.await(() -> BackupRestoration.verify(store, plan));
                 report(output, result);
                 verified.add(BackupJson.of(result));
