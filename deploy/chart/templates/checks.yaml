@@ -28,6 +28,11 @@
 {{- if and $v.backup (not $v.backup.store) }}
   {{- fail "backup.store is not set: give its type and options" }}
 {{- end }}
+{{- range $key, $period := pick ($v.backup | default dict) "keep" "keepDaily" "keepWeekly" "keepMonthly" }}
+  {{- if regexMatch "^[^hs]*[1-9][^hs]*m[^hs]*$" (toString $period) }}
+    {{- fail (printf "backup.%s: the unit m could mean minutes or months. Write 90d for three months, or 180s for three minutes" $key) }}
+  {{- end }}
+{{- end }}
 {{- with regexFind `(?i)"[a-z_-]*(pin|password|secret|token|(access|secret)[_-]?key)":["0-9]` (toJson (list $v.encryption.config $v.backup)) }}
   {{- fail (printf "%s would be readable in a ConfigMap: put it in the Secret that secrets.credentials names, and name its file in /etc/garboard/credentials" (regexFind "[A-Za-z_-]+" .)) }}
 {{- end }}

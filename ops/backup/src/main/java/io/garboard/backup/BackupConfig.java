@@ -11,7 +11,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -70,6 +69,9 @@ public record BackupConfig(
     private static final Duration DAY = Duration.ofDays(1);
     private static final Duration TEN_YEARS = Duration.ofDays(3650);
 
+    /** Stands for a retention period with the unit m. It is longer than any that can be written. */
+    private static final Duration AMBIGUOUS = TEN_YEARS.plusDays(1);
+
     public BackupConfig {
         options = Map.copyOf(options);
     }
@@ -114,33 +116,32 @@ public record BackupConfig(
                 root.durationOr("never", TEST, Optional.of(Duration.ofHours(12)), SECOND, TEN_YEARS)
                         .orElse(Duration.ZERO),
                 new Retention(
-                        root.duration(KEEP, Duration.ofDays(7), SECOND, TEN_YEARS),
-                        keep(root, KEEP_DAILY, Duration.ofDays(30)),
-                        keep(root, KEEP_WEEKLY, Duration.ZERO),
-                        keep(root, KEEP_MONTHLY, Duration.ZERO)),
+                        keep(root, KEEP, Duration.ofDays(7), SECOND),
+                        keep(root, KEEP_DAILY, Duration.ofDays(30), Duration.ZERO),
+                        keep(root, KEEP_WEEKLY, Duration.ZERO, Duration.ZERO),
+                        keep(root, KEEP_MONTHLY, Duration.ZERO, Duration.ZERO)),
                 root.wholeNumber(WAITING, 1024, 1, 1 << 20),
                 root.names().contains(MEMBER) ? root.text(MEMBER) : "");
     }
 
-    /** Returns a warning for each retention period that is valid, but so short that it is probably a mistake. */
-    public List<String> warnings() {
+    /** Returns why a retention period is refused, if one is. Nothing expires under such a key. */
+    public Optional<String> ambiguity() {
         return Stream.of(
-                        warning(KEEP, retention.all(), Duration.ofHours(1), "an hour"),
-                        warning(KEEP_DAILY, retention.daily(), DAY, "a day"),
-                        warning(KEEP_WEEKLY, retention.weekly(), DAY.multipliedBy(7), "a week"),
-                        warning(KEEP_MONTHLY, retention.monthly(), DAY.multipliedBy(28), "a month"))
-                .flatMap(Optional::stream)
-                .toList();
+                        Map.entry(KEEP, retention.all()),
+                        Map.entry(KEEP_DAILY, retention.daily()),
+                        Map.entry(KEEP_WEEKLY, retention.weekly()),
+                        Map.entry(KEEP_MONTHLY, retention.monthly()))
+                .filter(period -> period.getValue().equals(AMBIGUOUS))
+                .map(Map.Entry::getKey)
+                .reduce((first, second) -> first + ", " + second)
+                .map(keys -> keys + ": the unit m could mean minutes or months. Write 90d for three months,"
+                        + " or 180s for three minutes");
     }
 
-    private static Optional<String> warning(String key, Duration value, Duration least, String text) {
-        return value.isZero() || value.compareTo(least) >= 0
-                ? Optional.empty()
-                : Optional.of(key + " is less than " + text
-                        + ", so it keeps almost nothing. The unit m is minutes: for three months, write 90d");
-    }
-
-    private static Duration keep(YamlSection root, String key, Duration fallback) throws IOException {
-        return root.duration(key, fallback, Duration.ZERO, TEN_YEARS);
+    private static Duration keep(YamlSection root, String key, Duration fallback, Duration min) throws IOException {
+        Duration period = root.duration(key, fallback, min, TEN_YEARS);
+        // Beside hours or seconds, as in 1h30m, nobody means months.
+        boolean mayBeMonths = root.names().contains(key) && root.text(key).matches("[^hs]*m[^hs]*");
+        return mayBeMonths && !period.isZero() ? AMBIGUOUS : period;
     }
 }

@@ -57,14 +57,14 @@ class BackupConfigTest {
     }
 
     @Test
-    void minutesThatWereMeantAsMonthsGetAWarning() throws IOException {
+    void minutesThatMayMeanMonthsAreRefusedAndExpireNothing() throws IOException {
         String store = "store: {type: directory, path: /backups}\n";
-        assertThat(parse(store + "keepWeekly: 7d\nkeepDaily: 0s").warnings()).isEmpty();
+        assertThat(parse(store + "keep: 1h30m\nkeepDaily: 0m\nkeepWeekly: 180s\nkeepMonthly: 3650d\nfull: 5m")
+                        .ambiguity())
+                .isEmpty();
         for (String key : List.of("keep", "keepDaily", "keepWeekly", "keepMonthly")) {
-            assertThat(parse(store + key + ": 12m").warnings())
-                    .singleElement()
-                    .asString()
-                    .startsWith(key + " is less than");
+            assertThat(parse(store + key + ": 12m").ambiguity().orElseThrow()).startsWith(key + ": the unit m");
         }
+        assertThat(parse(store + "keep: 1m15d").retention().all()).isGreaterThan(Duration.ofDays(365));
     }
 }

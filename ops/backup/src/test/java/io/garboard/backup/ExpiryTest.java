@@ -47,7 +47,7 @@ class ExpiryTest {
     @ParameterizedTest
     @ValueSource(strings = {"keepDaily: 30d", "keepDaily: 0s\nkeepWeekly: 30d", "keepDaily: 0s\nkeepMonthly: 90d"})
     void aPeriodWhoseFirstBackupIsDamagedKeepsItsSecond(String setting) throws Exception {
-        SteppedWriter writer = new SteppedWriter(directory, store, "keep: 15m", setting);
+        SteppedWriter writer = new SteppedWriter(directory, store, "keep: 900s", setting);
         damage(writer.backUpNow(1));
         List<BackupFile> later = age(writer, 10, 80);
 
@@ -58,7 +58,7 @@ class ExpiryTest {
 
     @Test
     void anIntactOrArchivedFirstBackupIsTheDaysOnlyOne() throws Exception {
-        SteppedWriter writer = new SteppedWriter(directory, store, "keep: 15m");
+        SteppedWriter writer = new SteppedWriter(directory, store, "keep: 900s");
         BackupFile first = writer.backUpNow(1);
         BackupFile second = age(writer, 10, 50).get(0);
         store.archived.add(first.name());
@@ -71,7 +71,7 @@ class ExpiryTest {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void aDayWhoseFirstBackupIsUnprovenKeepsAProvenOne(boolean isArchived) throws Exception {
-        SteppedWriter writer = new SteppedWriter(directory, store, "keep: 15m");
+        SteppedWriter writer = new SteppedWriter(directory, store, "keep: 900s");
         BackupFile first = writer.backUpNow(1);
         if (isArchived) {
             damage(first);
@@ -95,7 +95,7 @@ class ExpiryTest {
     @Test
     void aStoreThatAllowsNoDownloadsDoesNotGrowWithoutEnd() throws Exception {
         store.refusesDownloads = true;
-        SteppedWriter writer = new SteppedWriter(directory, store, "keep: 15m");
+        SteppedWriter writer = new SteppedWriter(directory, store, "keep: 900s");
         age(writer, 10, 150);
         int files = store.files.size();
         age(writer, 160, 300);
@@ -105,7 +105,7 @@ class ExpiryTest {
 
     @Test
     void theChainBeforeADamagedStartOfTheWindowStays() throws Exception {
-        SteppedWriter writer = new SteppedWriter(directory, store, "keep: 15m", "keepDaily: 0s");
+        SteppedWriter writer = new SteppedWriter(directory, store, "keep: 900s", "keepDaily: 0s");
         damage(age(writer, 10, 40).get(3));
         age(writer, 50, 60);
 
@@ -121,7 +121,7 @@ class ExpiryTest {
         LocalKeyFile keys = new LocalKeyFile(directory.resolve("key"), new SecureRandom(), InstantSource.system());
         keys.create();
         BackupStore encrypted = new EncryptedStore(store, "local", SteppedCluster.keyService(directory.resolve("key")));
-        SteppedWriter writer = new SteppedWriter(directory, encrypted, "keep: 1m");
+        SteppedWriter writer = new SteppedWriter(directory, encrypted, "keep: 60s");
         BackupFile first = writer.backUpNow(1);
         keys.addVersion();
         BackupFile second = writer.backUpNow(2);
@@ -152,7 +152,7 @@ class ExpiryTest {
     @Test
     void oneRefusedDeleteKeepsNoOtherFile() throws Exception {
         PromiseStore refusing = new PromiseStore(null, 1000);
-        SteppedWriter writer = new SteppedWriter(directory, refusing, "keep: 1m", "keepDaily: 0s");
+        SteppedWriter writer = new SteppedWriter(directory, refusing, "keep: 60s", "keepDaily: 0s");
         List<BackupFile> fulls = List.of(writer.backUpNow(1), writer.backUpNow(2), writer.backUpNow(3));
         refusing.refusesNextDelete = true;
         writer.pass(Duration.ofMinutes(2));

@@ -11,7 +11,7 @@ public final class ExitCode {
     /** The command line cannot be parsed. */
     public static final int USAGE = 2;
 
-    /** The member was removed or excluded from its cluster: starting it again with the same data is of no use. */
+    /** A supervisor must not start the member again: it was removed or excluded, or has no data and its port is taken. */
     public static final int REMOVED = 4;
 
     /** The process halted because continuing could have lost or corrupted data. */

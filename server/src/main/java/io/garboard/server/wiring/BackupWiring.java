@@ -27,6 +27,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -64,7 +65,6 @@ final class BackupWiring implements AutoCloseable {
         try {
             BackupProviders providers = OtherProviders.backups(pluginDir);
             BackupConfig config = BackupConfig.read(file, providers);
-            config.warnings().forEach(warning -> LOG.warn("--backup-config: {}", warning));
             if (config.keyService().isPresent()) {
                 // Use native AES-GCM. Backups make too few calls for the JIT to compile the JDK's implementation, which
                 // would then take a quarter of a full backup's CPU time.
@@ -73,6 +73,15 @@ final class BackupWiring implements AutoCloseable {
             return new BackupWiring(config, providers.open(config));
         } catch (IOException | ConfigException e) {
             throw new StartException("--backup-config: " + e.getMessage(), e);
+        }
+    }
+
+    /** Closes the store and fails if a retention period is ambiguous. Not for a restart, which may be unattended. */
+    void refuseAmbiguity() throws IOException {
+        Optional<String> ambiguity = Optional.ofNullable(backup).flatMap(BackupConfig::ambiguity);
+        if (ambiguity.isPresent()) {
+            close();
+            throw new IOException("--backup-config: " + ambiguity.get());
         }
     }
 
@@ -145,6 +154,8 @@ final class BackupWiring implements AutoCloseable {
         if (backup == null || prepared == null) {
             return;
         }
+        backup.ambiguity()
+                .ifPresent(text -> LOG.warn("--backup-config: {}. Until then, those backups do not expire", text));
         prepared.start(mayWrite);
         LOG.info(
                 "backup: enabled: store={} full={} changes={}",

@@ -12,6 +12,7 @@ import io.garboard.server.config.ServerConfig;
 import io.garboard.spi.encryption.KeyEncryptionService;
 import io.garboard.spi.encryption.KeyServiceException;
 import java.io.IOException;
+import java.net.BindException;
 import java.net.InetSocketAddress;
 import java.net.StandardProtocolFamily;
 import java.net.StandardSocketOptions;
@@ -40,6 +41,15 @@ public final class Preflight {
     /** As in the sizing table, which also allows for cleaning up after a runaway. */
     private static final int QUOTAS_PER_VOLUME = 8;
 
+    /** A listen address belongs to this machine, but its port cannot be had. */
+    static final class PortTakenException extends IOException {
+        private static final long serialVersionUID = 1;
+
+        PortTakenException(String message, Throwable cause) {
+            super(message, cause);
+        }
+    }
+
     private Preflight() {}
 
     static void check(ServerConfig config) throws IOException {
@@ -55,6 +65,7 @@ public final class Preflight {
     /** Runs the start's checks, and tries the key service. {@code garboard preflight} also calls it while etcd runs. */
     static void checkSettings(ServerConfig config, StartChecks.Kind... skipped) throws IOException {
         StartChecks checks = new StartChecks(config).runAllBut(skipped);
+        checks.backup().refuseAmbiguity();
         checks.backup().close();
         tryKeyService(checks.keyServices(), checks.encryption());
     }
@@ -148,8 +159,21 @@ public final class Preflight {
                     socket.bind(new InetSocketAddress(url.host(), url.port()));
                 }
             } catch (IOException | IllegalArgumentException e) {
-                throw new IOException(flag + ": cannot listen on " + url + ": " + e.getMessage(), e);
+                String text = flag + ": cannot listen on " + url + ": " + e.getMessage();
+                throw e instanceof BindException && !url.scheme().isUnix() && hasAddress(url.host())
+                        ? new PortTakenException(text, e)
+                        : new IOException(text, e);
             }
+        }
+    }
+
+    /** An address that is not up yet, as during a boot, fails with the same exception as a port that is taken. */
+    private static boolean hasAddress(String host) {
+        try (ServerSocketChannel socket = ServerSocketChannel.open()) {
+            socket.bind(new InetSocketAddress(host, 0));
+            return true;
+        } catch (IOException e) {
+            return false;
         }
     }
 

@@ -18,6 +18,7 @@ import io.garboard.proxy.WarmUp;
 import io.garboard.server.config.ConfigException;
 import io.garboard.server.config.ServerConfig;
 import io.garboard.server.launch.DataDirectory;
+import io.garboard.server.launch.ExitCode;
 import io.garboard.server.launch.ServerAssembly;
 import io.garboard.server.launch.StartException;
 import io.garboard.server.plugin.BackendCatalog;
@@ -120,23 +121,44 @@ final class ServerHost implements Startup.Host, StoreBackups.Host {
     /** Runs the start's checks, so that a mistake fails before a bootstrap. Call after {@link #prepare}. */
     StartChecks check() throws StartException, InterruptedException {
         try {
+            DirState state = DirState.inspect(dir);
             // After an import or conversion, which has checked the ports, this process may hold some of them.
             if (!checked) {
                 Preflight.generateFiles(config);
-                Preflight.checkListeners(config);
+                checkListeners(state);
             }
             List<TlsFile> files = TlsFile.of(config);
-            boolean bootstraps = DirState.inspect(dir).identity() == null
-                    || config.core().cluster().forceNew();
+            boolean bootstraps =
+                    state.identity() == null || config.core().cluster().forceNew();
             // Parsing TLS files must wait for Netty to load, so a restart leaves that to its listeners.
             if (files.isEmpty()
                     || (!bootstraps && files.stream().map(TlsFile::path).allMatch(Files::isReadable))) {
-                return checks.runAllBut(StartChecks.Kind.TLS);
+                checks.runAllBut(StartChecks.Kind.TLS);
+            } else {
+                warmUp.await();
+                checks.runAllBut();
             }
-            warmUp.await();
-            return checks.runAllBut();
+            if (!state.hasWal()) {
+                checks.backup().refuseAmbiguity();
+            }
+            return checks;
         } catch (IOException | IllegalArgumentException e) {
             throw new StartException(ErrorText.of(e), e);
+        }
+    }
+
+    private void checkListeners(DirState state) throws IOException, StartException {
+        try {
+            Preflight.checkListeners(config);
+        } catch (Preflight.PortTakenException e) {
+            if (state.hasWal()) {
+                throw e;
+            }
+            // A supervisor that kept trying would put an empty store in the place of an etcd that restarts.
+            throw new StartException(
+                    e.getMessage() + ". This member has no data: if etcd has that port, migrate or choose another",
+                    e,
+                    ExitCode.REMOVED);
         }
     }
 

@@ -9,10 +9,15 @@ import io.garboard.core.datadir.Markers;
 import io.garboard.core.datadir.Name;
 import io.garboard.core.member.bootstrap.LogBootstrap;
 import io.garboard.core.member.state.ClusterSettings;
+import io.garboard.core.raft.LogPosition;
 import io.garboard.core.wal.FileDisk;
+import io.garboard.core.wal.WalIdentity;
+import io.garboard.core.wal.WalOptions;
+import io.garboard.core.wal.WriteAheadLog;
 import io.garboard.encryption.local.LocalKeyFile;
 import io.garboard.lifecycle.startup.Bootstrap;
 import io.garboard.lifecycle.startup.DirState;
+import io.garboard.lifecycle.startup.StartEnvironment;
 import io.garboard.lifecycle.startup.StartFlags;
 import io.garboard.lifecycle.startup.Startup;
 import io.garboard.proxy.WarmUp;
@@ -20,6 +25,8 @@ import io.garboard.proxy.peer.RemoteMembers;
 import io.garboard.server.config.ConfigLoader;
 import io.garboard.server.config.ServerConfig;
 import io.garboard.server.launch.DataDirectory;
+import io.garboard.server.launch.ExitCode;
+import io.garboard.server.launch.StartException;
 import io.garboard.server.plugin.BackendCatalog;
 import io.garboard.spi.storage.EngineMarker;
 import io.garboard.spi.storage.StateMachineStorage;
@@ -140,6 +147,49 @@ class ServerHostTest {
                 assertThat(DirState.inspect(data.dir()).identity()).isNull();
             }
         }
+    }
+
+    private void check(boolean hasData, String flag) throws Exception {
+        ServerHost host = new ServerHost(config(flag), WARM_UP);
+        try (DataDirectory data = host.prepare().data()) {
+            if (hasData) {
+                WriteAheadLog.create(
+                                StartEnvironment.system().wal(data.dir()),
+                                data.dir().wal(),
+                                new WalIdentity(1, 2),
+                                LogPosition.START,
+                                WalOptions.DEFAULT.withSmallSegments())
+                        .close();
+            }
+            host.check().backup().close();
+        }
+    }
+
+    private void assertExits(int exitCode, boolean hasData, String flag) {
+        assertThatThrownBy(() -> check(hasData, flag))
+                .isInstanceOfSatisfying(
+                        StartException.class, e -> assertThat(e.exitCode()).isEqualTo(exitCode));
+    }
+
+    @Test
+    void onlyAMemberWithoutDataGivesUpOnAPortThatIsTaken() throws Exception {
+        try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getByAddress(new byte[] {127, 0, 0, 1}))) {
+            String flag = "--listen-client-urls=http://127.0.0.1:" + taken.getLocalPort();
+            assertExits(ExitCode.REMOVED, false, flag);
+            assertExits(ExitCode.START_FAILED, true, flag);
+        }
+    }
+
+    @Test
+    void minutesThatMayMeanMonthsRefuseAllButARestart() throws Exception {
+        String flag = "--backup-config="
+                + Files.writeString(
+                        directory.resolve("backup.yaml"),
+                        "store: {type: directory, path: '" + directory + "'}\nkeep: 3m");
+
+        assertThatThrownBy(() -> check(false, flag)).hasMessageContaining("minutes or months");
+        assertThatThrownBy(() -> new ImportChecks(config(flag)).flags()).hasMessageContaining("minutes or months");
+        check(true, flag);
     }
 
     /** No listener opens on that address, which is reserved for documentation. */
