@@ -62,24 +62,20 @@ public final class ChainReader {
     }
 
     /** Restores into an empty backend. The other arguments are those of {@link Restore#into}. */
-    public Result restore(RestorePlan plan, StateMachineStorage backend, long bumpRevisions, LongConsumer leftBytes)
+    public Result restore(RestorePlan plan, StateMachineStorage backend, LongConsumer leftBytes)
             throws IOException, StorageException {
-        return restore(plan, backend, bumpRevisions, Long.MAX_VALUE, leftBytes);
+        return restore(plan, backend, Long.MAX_VALUE, leftBytes);
     }
 
     private Result restore(
-            RestorePlan plan,
-            StateMachineStorage backend,
-            long bumpRevisions,
-            long compactRevisionMax,
-            LongConsumer leftBytes)
+            RestorePlan plan, StateMachineStorage backend, long compactRevisionMax, LongConsumer leftBytes)
             throws IOException, StorageException {
         try (SurvivingRows survivors = survivors(plan, compactRevisionMax, leftBytes);
                 BackupDownload download = new BackupDownload(store, plan.chain(), work)) {
             Restore restore = new Restore(
                             download.parts(), plan.revision(), RestoredEncryption::merge, plan.replacedTimelines())
                     .compacted(work, survivors);
-            var unused = restore.into(backend, bumpRevisions, left -> leftBytes.accept(left + download.leftBytes()));
+            var unused = restore.into(backend, left -> leftBytes.accept(left + download.leftBytes()));
             RestorePlan done = plan;
             for (String warning : restore.warnings()) {
                 done = done.warning(warning);
@@ -147,7 +143,7 @@ public final class ChainReader {
             RestorePlan plan, StateMachineStorage backend, long compactRevision, Restore.Decryption decryption)
             throws IOException, StorageException {
         // Cap the compacted revision: the last file may include a compaction that ran after the member's HashKV.
-        var unused = restore(plan, backend, 0, compactRevision, left -> {});
+        var unused = restore(plan, backend, compactRevision, left -> {});
         EncryptionState.Builder keyring = EncryptionState.newBuilder();
         int hash = Restore.hashKv(
                 backend,

@@ -6,15 +6,12 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
- * Computes how far a restore must raise the revision, so that watching clients relist.
+ * What the backup store knows of the revisions that a restore must go beyond, so that watching clients relist.
  *
  * @param restored the revision that is restored
  * @param highest the highest revision of any cluster in the store: a restored cluster has a new id but the same clients
  */
 public record RevisionBump(long restored, long highest) {
-
-    /** Extra revisions to cover the writes that clients have seen, but that are in no backup. */
-    private static final long MARGIN = 1_000_000_000;
 
     public static RevisionBump of(Catalog catalog, long restored) {
         return new RevisionBump(
@@ -26,19 +23,11 @@ public record RevisionBump(long restored, long highest) {
                         .reduce(restored, Math::max));
     }
 
-    /** Computes the bump from the backups and from earlier restores, whose clusters may have saved no backup. */
+    /** Takes the revisions from the backups and from earlier restores, whose clusters may have saved no backup. */
     public static RevisionBump of(Catalog catalog, List<RestoreRecord> records, long restored) {
         long highest = of(catalog, restored).highest;
         return new RevisionBump(
                 restored, records.stream().mapToLong(RestoreRecord::revision).reduce(highest, Math::max));
-    }
-
-    /**
-     * Returns the bump for {@code --bump-revision auto}. The new revision is a multiple of the margin, so that members
-     * almost always agree on it, even if a few more files arrive between their restores.
-     */
-    public long auto() {
-        return (highest / MARGIN + 2) * MARGIN - restored;
     }
 
     /** Returns a warning if a nonzero bump does not raise the revision above the highest one in the backup store. */
@@ -49,6 +38,6 @@ public record RevisionBump(long restored, long highest) {
         return Optional.of("the cluster will start at revision " + (restored + revisions)
                 + ", but clients may have seen revision " + highest
                 + ", which is in the backups. Their watches would miss"
-                + " new writes: restore again with --bump-revision auto, or restart every client");
+                + " new writes: restore again without --bump-revision, or restart every client");
     }
 }

@@ -245,13 +245,12 @@ class CatalogTest {
     }
 
     @Test
-    void automaticRevisionBumpExceedsEveryLineage() {
+    void aRevisionBumpMustExceedEveryLineage() {
         BackupFile restoredBefore = new BackupFile(START, 2_000_000_050L, 0, new LineageLabel(1, START), 0);
         RevisionBump bump = RevisionBump.of(catalog(FULL, restoredBefore), 100);
 
-        assertThat(100 + bump.auto()).isEqualTo(4_000_000_000L);
-        assertThat(new RevisionBump(100, bump.highest() + 1_000).auto()).isEqualTo(bump.auto());
-        assertThat(bump.warning(1_999_999_950L).orElseThrow()).contains("2000000050", "--bump-revision auto");
+        assertThat(bump.highest()).isEqualTo(2_000_000_050L);
+        assertThat(bump.warning(1_999_999_950L).orElseThrow()).contains("2000000050", "without --bump-revision");
         assertThat(bump.warning(1_999_999_951L)).isEmpty();
         assertThat(bump.warning(0)).isEmpty();
     }

@@ -61,7 +61,7 @@ class ChainCheckTest {
         String name = catalog.files().get(1).name();
         store.files.put(
                 name, other.content(Catalog.read(other).files().get(position).name()));
-        assertThatThrownBy(() -> reader.restore(plan, new InMemoryStorage(), 0, left -> {}))
+        assertThatThrownBy(() -> reader.restore(plan, new InMemoryStorage(), left -> {}))
                 .hasMessageContainingAll(name, error);
     }
 }

@@ -68,7 +68,7 @@ class Format2BackupsTest {
                             Long.MAX_VALUE,
                             (states, revision) -> states.get(states.size() - 1),
                             List.of())
-                    .into(cluster.members.get(0).backend(), 0, left -> {});
+                    .into(cluster.members.get(0).backend(), left -> {});
         }
         cluster.members.get(0).bootstrapRestored();
     }
@@ -106,7 +106,7 @@ class Format2BackupsTest {
                     .singleElement()
                     .asString()
                     .startsWith("key k1-");
-            reader.restore(newest(store), cluster.members.get(0).backend(), 0, left -> {});
+            reader.restore(newest(store), cluster.members.get(0).backend(), left -> {});
         }
         cluster.members.get(0).bootstrapRestored();
         start(prefixes);

@@ -2,9 +2,11 @@ package io.garboard.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.garboard.core.mvcc.RevisionBumps;
 import io.garboard.encryption.cipher.ValueCipher;
 import io.garboard.encryption.member.MemberEncryption;
 import io.garboard.etcd.mvcc.KeyValue;
+import io.garboard.spi.storage.StateMachineStorage;
 import io.garboard.spi.storage.StorageException;
 import java.io.IOException;
 import java.time.Duration;
@@ -37,7 +39,12 @@ final class ModelRestore {
         ChainReader reader = new ChainReader(run.store, run.directory);
         plan = ChainReader.withFallback(run.store, plan, attempt -> {
                     try {
-                        return reader.restore(attempt, cluster.members.get(0).emptyBackend(), bump, left -> {});
+                        StateMachineStorage backend = cluster.members.get(0).emptyBackend();
+                        ChainReader.Result result = reader.restore(attempt, backend, left -> {});
+                        if (bump > 0) {
+                            RevisionBumps.write(backend, attempt.revision() + bump);
+                        }
+                        return result;
                     } catch (StorageException e) {
                         throw new AssertionError(e);
                     }

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reports clients that watch Kubernetes' keys from a revision that the cluster had not reached, as kube-apiserver does
- * after a restore without a revision bump. Their caches stay wrong when the revision catches up, so a watch is reported
+ * after a disk was rolled back. Their caches stay wrong when the revision catches up, so a watch is reported
  * until it ends.
  */
 public final class FutureWatchCheck implements Check {

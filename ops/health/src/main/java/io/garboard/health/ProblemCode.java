@@ -124,11 +124,11 @@ public enum ProblemCode {
             Severity.WARNING,
             0,
             "disaster-recovery.md#a-disk-was-rolled-back",
-            "If a backup or the original directory has later writes, restore that. Otherwise restart the API servers, whose caches may be ahead. Then delete the kept WAL, which garboard inspect lists, to end this warning."),
+            "If a backup or the original directory has later writes, restore that. Otherwise delete the kept WAL, which garboard inspect lists, to end this warning."),
     CLIENT_AHEAD(
             Severity.WARNING,
             0,
-            "disaster-recovery.md#after-a-restore-without-a-revision-bump",
+            "disaster-recovery.md#if-the-revision-went-back",
             "If the cluster was restored or rolled back, restart the API servers, and then their clients, such as controllers and kubelets: their caches have the later state."),
     BACKUP_FAILING(
             Severity.WARNING,

@@ -19,6 +19,7 @@ import io.garboard.core.membership.CommandFormat;
 import io.garboard.core.mvcc.MvccStore;
 import io.garboard.core.mvcc.ResponseBudget;
 import io.garboard.core.mvcc.Result;
+import io.garboard.core.mvcc.RevisionBumps;
 import io.garboard.core.quota.QuotaStore;
 import io.garboard.core.storage.RowWriter;
 import io.garboard.etcd.rpc.AlarmRequest;
@@ -55,6 +56,7 @@ final class CommandExecutor {
     private final EncryptionStore encryption;
     private final AuthStore auth;
     private final LineageStore lineage;
+    private final RevisionBumps bumps;
     /** The index of the log entry whose commands are being executed. */
     private long index;
 
@@ -71,6 +73,7 @@ final class CommandExecutor {
         this.encryption = parts.encryption();
         this.auth = parts.auth();
         this.lineage = new LineageStore(parts.storage());
+        this.bumps = new RevisionBumps(parts.storage(), store);
     }
 
     /** Starts a log entry. The commands executed from now on belong to it. */
@@ -147,6 +150,10 @@ final class CommandExecutor {
                 quotas.apply(command.getPrefixQuotas(), rows);
                 yield Result.of(header());
             }
+            case BUMP_REVISION -> {
+                bumps.apply(command.getBumpRevision().getRevision());
+                yield Result.of(header());
+            }
             case BODY_NOT_SET ->
                 throw new IllegalStateException(
                         "the WAL contains a command that this version does not know: start the version that wrote it");
@@ -179,6 +186,7 @@ final class CommandExecutor {
                     QUOTA_ALARM,
                     QUOTA_ALARM_CLEAR,
                     PREFIX_QUOTAS,
+                    BUMP_REVISION,
                     BODY_NOT_SET -> null;
         };
     }
@@ -207,6 +215,7 @@ final class CommandExecutor {
                     QUOTA_ALARM,
                     QUOTA_ALARM_CLEAR,
                     PREFIX_QUOTAS,
+                    BUMP_REVISION,
                     BODY_NOT_SET -> null;
         };
     }

@@ -16,6 +16,7 @@ import io.garboard.core.metrics.OperationObserver;
 import io.garboard.core.mvcc.MvccStore;
 import io.garboard.core.mvcc.ResponseBudget;
 import io.garboard.core.mvcc.Result;
+import io.garboard.core.mvcc.RevisionBumps;
 import io.garboard.core.mvcc.RevisionEvents;
 import io.garboard.core.node.Proposal;
 import io.garboard.core.node.StateMachine;
@@ -36,6 +37,7 @@ import io.garboard.spi.storage.StorageException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
@@ -87,11 +89,14 @@ public final class ReplicatedState implements StateMachine {
     private final Runnable membershipChanged;
     private final BatchResponses responses;
     private final int checkpointRows;
+    private final Headers headers;
+    private final @Nullable LongSupplier bumpClock;
     private long nextCheckpointStepNanos;
     private final ArrayList<PendingChange> changed = new ArrayList<>();
 
     /**
      * @param responseMemory the memory pool for the responses to commands
+     * @param bumpClock milliseconds since the epoch; null if no start may bump the revision
      * @param snapshots null if this member never installs a snapshot from a peer
      * @param membershipChanged called on the apply loop after a batch that changed the members or their attributes
      */
@@ -103,6 +108,7 @@ public final class ReplicatedState implements StateMachine {
             ApplyDurations durations,
             ApplyConfig config,
             LongSupplier nanoClock,
+            @Nullable LongSupplier bumpClock,
             @Nullable IncomingSnapshots snapshots,
             Runnable membershipChanged) {
         this.parts = parts;
@@ -117,6 +123,8 @@ public final class ReplicatedState implements StateMachine {
         this.commitTimer = new BackendCommitTimer(storage, nanoClock, config);
         this.checkpointRows = config.checkpointRows();
         this.nextCheckpointStepNanos = nanoClock.getAsLong();
+        this.headers = headers;
+        this.bumpClock = bumpClock;
         this.snapshots = snapshots;
         this.membershipChanged = membershipChanged;
     }
@@ -166,6 +174,41 @@ public final class ReplicatedState implements StateMachine {
         }
         snapshots.keepOutrunWal();
         return true;
+    }
+
+    @Override
+    public boolean bumpsRevision() {
+        return bumpClock != null;
+    }
+
+    @Override
+    public void bumpRevision() throws IOException {
+        try {
+            // A migration fetches the lost writes from its source again, by their revisions.
+            if (MigrationCopy.isCopy(store, headers)) {
+                return;
+            }
+            long before = store.appliedRevision();
+            store.beginBatch();
+            new RevisionBumps(storage, store)
+                    .bumpAlone(Objects.requireNonNull(bumpClock).getAsLong());
+            watchHub.publish(store.endBatch());
+            LOG.warn(
+                    "bumped the revision from {} to {}, and compacted all history, so that clients list again",
+                    before,
+                    store.appliedRevision());
+        } catch (StorageException e) {
+            throw new IOException(e.getMessage(), e);
+        }
+    }
+
+    @Override
+    public void sync() throws IOException {
+        try {
+            storage.awaitDurable();
+        } catch (StorageException e) {
+            throw new IOException(e.getMessage(), e);
+        }
     }
 
     @Override

@@ -192,6 +192,15 @@ public record Markers(DataDir dir) {
             set(files(), Name.UNUSED, true);
         }
 
+        /** Returns whether clients may have seen writes that this WAL lacks, and the revision is not bumped yet. */
+        public boolean isOutrun() throws IOException {
+            return files().contains(Name.OUTRUN.text());
+        }
+
+        public void setOutrun(boolean on) throws IOException {
+            set(files(), Name.OUTRUN, on);
+        }
+
         public boolean isBootstrappedAlone() throws IOException {
             return files().contains(Name.FOUNDED_ALONE.text());
         }

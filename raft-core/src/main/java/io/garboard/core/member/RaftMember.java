@@ -26,6 +26,7 @@ import io.garboard.core.member.state.MemberSnapshots;
 import io.garboard.core.member.state.MemberState;
 import io.garboard.core.member.state.Scheduler;
 import io.garboard.core.mvcc.MvccStore;
+import io.garboard.core.mvcc.RevisionBumps;
 import io.garboard.core.node.FaultHandler;
 import io.garboard.core.node.Node.ReadIndexCallback;
 import io.garboard.core.node.NodeEnvironment;
@@ -85,6 +86,7 @@ public final class RaftMember implements Member, AutoCloseable {
     private final RaftMemberMetrics metrics;
     private final CorruptionMonitor corruption;
     private final BackendScrub scrub;
+    private final RestoreBump restoreBump;
 
     /**
      * Opens the state, replays the WAL and starts the loops. Does not wait for a leader.
@@ -200,7 +202,7 @@ public final class RaftMember implements Member, AutoCloseable {
                 state.storage(),
                 state.lessor(),
                 faults);
-        machine = state.machine(config, nanoClock, snapshots.incoming(), () -> {
+        machine = state.machine(config, environment, snapshots.incoming(), () -> {
             try {
                 handshakeState.record();
                 if (state.members().members().size() > 1) {
@@ -261,6 +263,10 @@ public final class RaftMember implements Member, AutoCloseable {
         snapshots.attach(node);
         state.hub().start(environment.threads());
         services = new MemberServices(config, environment, state, node, snapshots, scheduler, faults);
+        restoreBump = new RestoreBump(
+                new RevisionBumps(state.storage(), state.store()),
+                services.proposals(),
+                config.cluster().bumpsRevision() ? environment.wallClock() : null);
         peers = new PeerRequestHandler(
                 node,
                 state.members(),
@@ -316,14 +322,14 @@ public final class RaftMember implements Member, AutoCloseable {
 
     /**
      * Returns a future that completes after a read index, so that reads see every write acknowledged before the start.
-     * It fails with the error's text if the read index fails, for example by timing out without a leader.
+     * In a restored cluster, it also waits for the revision bump. It fails with the error's text if the read index fails, for example by timing out without a leader.
      */
     public CompletableFuture<Void> ready() {
         CompletableFuture<Void> ready = new CompletableFuture<>();
         node.readIndex(new ReadIndexCallback() {
             @Override
             public void readable() {
-                ready.complete(null);
+                restoreBump.await(ready);
             }
 
             @Override
@@ -365,6 +371,15 @@ public final class RaftMember implements Member, AutoCloseable {
      */
     public boolean mayHaveLostDisk() {
         return soloBootstrap.isInDoubt();
+    }
+
+    /** See {@link RevisionBumps#unbumpedRevision}. */
+    public long unbumpedRevision() throws IOException {
+        try {
+            return restoreBump.bumps().unbumpedRevision();
+        } catch (StorageException e) {
+            throw new IOException(e.getMessage(), e);
+        }
     }
 
     /** Visible for testing. */

@@ -28,6 +28,7 @@ public final class OperationNames {
             case BACKUP_MARK -> "BackupMark";
             case QUOTA_ALARM, QUOTA_ALARM_CLEAR -> "Alarm";
             case PREFIX_QUOTAS -> "PrefixQuotas";
+            case BUMP_REVISION -> "BumpRevision";
             case BODY_NOT_SET -> "Unknown";
         };
     }

@@ -43,7 +43,7 @@ final class IndexBlock {
             return false;
         }
         byte[] key = entry.key();
-        // Arrays.mismatch returns -1 if the first key is empty. A restore that bumps the revision writes such a key.
+        // Arrays.mismatch returns -1 if the first key is empty. A revision bump writes such a key.
         int shared = Math.max(0, Arrays.mismatch(lastKey, key));
         int room = key.length + VARINT_BYTES_MAX * (7 + 2 * count);
         if (bytes.length - size < room) {

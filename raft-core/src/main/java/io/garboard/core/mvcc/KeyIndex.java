@@ -147,7 +147,8 @@ final class KeyIndex {
         entry.rowBytes(rowBytes);
         boolean wasLive = entry.isLive();
         entry.markLive(put.createRevision(), put.version(), put.leaseId());
-        if (!wasLive) {
+        // The empty rows of revision bumps share a key, which is never live.
+        if (!wasLive && entry.isLive()) {
             changeLive(key, 1);
         }
     }

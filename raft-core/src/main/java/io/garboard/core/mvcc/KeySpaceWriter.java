@@ -301,6 +301,19 @@ final class KeySpaceWriter {
         }
     }
 
+    /** Skips to a later revision, which gets an empty row. */
+    void skipTo(long later) throws StorageException {
+        byte[] row = new byte[0];
+        storage.put(Tables.KEY, Revision.key(later, 0), row);
+        index.load(new byte[0], later, 0, new KeyValueRow().read(row), 0);
+        // A change without events sends the watchers to the history, where they find it compacted.
+        if (later > revision + 1) {
+            changes.add(new RevisionEvents(revision + 1, List.of()));
+        }
+        changes.add(new RevisionEvents(later, List.of()));
+        revision = later;
+    }
+
     /** Ends the current transaction. The revision advances only if the transaction changed something. */
     void endTxn() {
         if (subs > 0) {

@@ -242,6 +242,13 @@ public final class MvccStore {
         return Result.of(revision);
     }
 
+    /** Skips to a later revision, and compacts all history before it. See {@link RevisionBumps}. */
+    void bump(long revision) throws StorageException {
+        requireBatch(true);
+        writer.skipTo(revision);
+        var unused = compact(revision);
+    }
+
     /** Returns the revision as of the last executed command, even if unpublished. Call on the apply loop. */
     public long appliedRevision() {
         return writer.revision();

@@ -1,5 +1,6 @@
 package io.garboard.core.node;
 
+import io.garboard.core.datadir.Markers;
 import io.garboard.core.raft.Entry;
 import io.garboard.core.raft.EntryType;
 import io.garboard.core.raft.HardState;
@@ -50,6 +51,7 @@ public record NodeLog(WriteAheadLog log, boolean wasRepaired) {
                 environment.random(),
                 environment.fsyncDurations(),
                 environment.writeDurations());
+        SoloBump bump = new SoloBump(new Markers.Wal(environment.disk(), directory), stateMachine);
         boolean exists = WriteAheadLog.exists(environment.disk(), directory);
         if (!exists && applied.index() > 0) {
             throw new UnusableDataException("the applied index is " + applied.index() + ", but there is no WAL in "
@@ -65,7 +67,7 @@ public record NodeLog(WriteAheadLog log, boolean wasRepaired) {
                 finishSnapshotInstall(log, snapshot);
             }
             if (!hasOtherVoters(stateMachine) && stateMachine.membership().isVoter(config.memberId())) {
-                skipToBackend(log, stateMachine);
+                skipToBackend(log, stateMachine, bump);
             }
             if (hasOtherVoters(stateMachine) && applied.index() < log.firstIndex() - 1) {
                 // Save a copy of the WAL, unless a rebuild has just saved one along with the corrupt backend.
@@ -78,6 +80,7 @@ public record NodeLog(WriteAheadLog log, boolean wasRepaired) {
             if (log.hardState().equals(HardState.INITIAL)) {
                 bootstrap(log, bootstrapEntries);
             }
+            bump.runIfDue(log, config.memberId());
         } catch (IOException | RuntimeException e) {
             log.close();
             throw e;
@@ -163,6 +166,7 @@ public record NodeLog(WriteAheadLog log, boolean wasRepaired) {
         LOG.error(
                 "WAL is corrupt, check the disk: {}. Starting on the rest, and keeping the WAL as a copy: later writes may be missing",
                 cut.finding());
+        new SoloBump(new Markers.Wal(last.disk(), last.directory()), stateMachine).setDue();
         last.extend();
     }
 
@@ -187,7 +191,7 @@ public record NodeLog(WriteAheadLog log, boolean wasRepaired) {
      * Resets a WAL that ends before the backend's applied index, as can happen in a copy of a running member's
      * directory. Without another voter, the backend is the most complete state there is.
      */
-    private static void skipToBackend(WriteAheadLog log, StateMachine stateMachine) throws IOException {
+    private static void skipToBackend(WriteAheadLog log, StateMachine stateMachine, SoloBump bump) throws IOException {
         LogPosition applied = stateMachine.applied();
         if (applied.index() <= log.lastIndex() || stateMachine.isRebuilding() || !stateMachine.prepareToOutrunWal()) {
             return;
@@ -196,6 +200,7 @@ public record NodeLog(WriteAheadLog log, boolean wasRepaired) {
                 "the WAL ends at entry {}, before the backend's {}, as in a copy of a running member's directory. Starting on the backend, and keeping the WAL as a copy: later writes may be missing",
                 log.lastIndex(),
                 applied.index());
+        bump.setDue();
         log.reset(applied, new HardState(Math.max(log.hardState().term(), applied.term()) + 1, 0, applied.index()));
     }
 
@@ -325,7 +330,7 @@ public record NodeLog(WriteAheadLog log, boolean wasRepaired) {
      * by appending a membership change as committed. Uncommitted entries are kept, since they may have been committed
      * without this member's knowledge. Call before {@link RaftNode#start}; repeating the call is harmless.
      *
-     * <p>Entries that only the other members had are lost. Those members must never start with their old data again.
+     * <p>Entries that only the other members had are lost, so the start bumps the revision. Those members must never start with their old data again.
      *
      * @param state the state machine, before any entry is replayed
      * @param change a membership change that leaves only this member, whatever the membership was before
@@ -351,7 +356,8 @@ public record NodeLog(WriteAheadLog log, boolean wasRepaired) {
             if (snapshot != null) {
                 finishSnapshotInstall(log, snapshot);
             }
-            skipToBackend(log, state);
+            SoloBump bump = new SoloBump(new Markers.Wal(environment.disk(), logDirectory), state);
+            skipToBackend(log, state, bump);
             long applied = state.applied().index();
             if (applied > log.lastIndex()) {
                 throw new UnusableDataException("the applied index is " + applied + ", but the WAL ends at "
@@ -365,6 +371,7 @@ public record NodeLog(WriteAheadLog log, boolean wasRepaired) {
                         "this member's backend is incomplete, and only the other members have the"
                                 + " rest: use --force-new-cluster on another member, or restore a backup");
             }
+            bump.setDue();
             long index = log.lastIndex() + 1;
             // Use a new term, so that the entry is not mistaken for another member's entry at the same index.
             long term = Math.max(known.term(), log.term(log.lastIndex())) + 1;

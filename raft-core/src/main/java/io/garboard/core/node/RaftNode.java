@@ -126,10 +126,10 @@ public final class RaftNode implements Node {
         Worker logFiles = environment.threads().background("wal-files", Integer.MAX_VALUE);
         WriteAheadLog log = null;
         try {
-            long applied = stateMachine.applied().index();
             NodeLog opened = NodeLog.open(
                     config, environment, logDirectory, logOptions, logFiles, bootstrapEntries, stateMachine);
             log = opened.log();
+            long applied = stateMachine.applied().index();
             RaftNode node =
                     new RaftNode(config, environment, log, logFiles, stateMachine, applied, opened.wasRepaired());
             LOG.info(

@@ -57,6 +57,17 @@ public interface StateMachine {
         return false;
     }
 
+    /** Returns whether a start that may have lost writes must call {@link #bumpRevision}. */
+    default boolean bumpsRevision() {
+        return false;
+    }
+
+    /** Moves the revision beyond any that clients have seen. Called at startup, once the whole WAL is applied. */
+    default void bumpRevision() throws IOException {}
+
+    /** Makes the whole state durable, which also makes room for {@link #apply}. Called at startup. */
+    default void sync() throws IOException {}
+
     /**
      * Returns the membership as of the last applied entry, or {@link Membership#EMPTY} before the first. Called at
      * startup, after a snapshot, and after each batch with an {@link EntryType#CONFIG} entry. Raft adopts the result.

@@ -42,7 +42,7 @@ public final class KeyHistory {
             KeyValue row;
             try {
                 last[0] = Revision.mainOf(revision);
-                // An empty row has no key: a restore wrote it only to bump the revision.
+                // An empty row has no key: it only bumps the revision.
                 if (last[0] <= after || !encoded.hasRemaining()) {
                     return;
                 }

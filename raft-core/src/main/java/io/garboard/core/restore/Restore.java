@@ -1,7 +1,5 @@
 package io.garboard.core.restore;
 
-import static java.nio.charset.StandardCharsets.US_ASCII;
-
 import com.google.protobuf.ByteString;
 import io.garboard.core.backup.ClientSnapshots;
 import io.garboard.core.backup.LineageStore;
@@ -10,6 +8,7 @@ import io.garboard.core.command.BackupTimeline;
 import io.garboard.core.command.EncryptionState;
 import io.garboard.core.encryption.EncryptionStore;
 import io.garboard.core.mvcc.LoadedKeySpace;
+import io.garboard.core.mvcc.RevisionBumps;
 import io.garboard.core.quota.QuotaStore;
 import io.garboard.core.row.KeyValueRow;
 import io.garboard.core.row.Revision;
@@ -47,8 +46,14 @@ public final class Restore {
     static final String FINISHED_COMPACTION = ClientSnapshots.FINISHED_COMPACTION;
 
     /** The {@code meta} rows that are not restored, because they describe the old cluster. */
-    private static final Set<String> OMITTED_META_KEYS =
-            Set.of("consistent_index", "term", "confState", "storageVersion", QuotaStore.ROW_KEY);
+    private static final Set<String> OMITTED_META_KEYS = Set.of(
+            "consistent_index",
+            "term",
+            "confState",
+            "storageVersion",
+            QuotaStore.ROW_KEY,
+            RevisionBumps.DUE_ROW,
+            RevisionBumps.SKIPPED_ROW);
 
     /** A snapshot or incremental backup. It is opened only when needed, since a restore may read thousands. */
     @FunctionalInterface
@@ -147,22 +152,15 @@ public final class Restore {
      * Writes the state into an empty backend, omitting the old cluster's members, log position and, unless importing,
      * alarms. Call once.
      *
-     * @param bumpRevisions if positive, adds this to the revision and marks all history compacted, so that watchers of
-     *     the old cluster fail and list again
      * @param leftBytes receives an estimate of the bytes that remain in the current part
-     * @return the last restored revision, without the bump
+     * @return the last restored revision
      * @throws IOException if a page is corrupt; the backend is then unusable
      */
-    public long into(StateMachineStorage backend, long bumpRevisions, LongConsumer leftBytes)
-            throws IOException, StorageException {
+    public long into(StateMachineStorage backend, LongConsumer leftBytes) throws IOException, StorageException {
         Worker commits = ProcessThreads.pool("backend-load", 1);
         BackendLoader loader = new BackendLoader(backend, commits);
         try {
             fill(loader, leftBytes);
-            if (bumpRevisions > 0) {
-                // Bump from toRevision if it is set: lastRevision is lower if compaction removed a tombstone there.
-                bump(loader, (toRevision == Long.MAX_VALUE ? lastRevision : toRevision) + bumpRevisions);
-            }
             loader.finish();
             return lastRevision;
         } catch (BackendFailure e) {
@@ -195,12 +193,6 @@ public final class Restore {
         } catch (UnreadableRowException e) {
             throw new IOException(e.getMessage(), e);
         }
-    }
-
-    /** Bumps the revision as etcdutl does: writes an empty row at {@code revision}, and marks it compacted. */
-    private static void bump(BackendLoader loader, long revision) throws BackendFailure {
-        loader.put(Tables.KEY, Revision.key(revision, 0), new byte[0]);
-        loader.put(Tables.META, SCHEDULED_COMPACTION.getBytes(US_ASCII), Revision.key(revision, 0));
     }
 
     private void fill(BackendLoader loader, LongConsumer leftBytes) throws IOException {

@@ -42,7 +42,6 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongConsumer;
 import java.util.function.LongPredicate;
-import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
@@ -225,14 +224,14 @@ public final class SavedState implements Closeable {
         return live.size();
     }
 
-    /** Returns whether any revision has a key that matches. */
-    public boolean hasKey(Predicate<ByteString> matches) throws IOException {
+    /** Returns whether the key exists at the last revision. */
+    public boolean hasKey(ByteString wanted) throws IOException {
         AtomicBoolean found = new AtomicBoolean();
         KeyValueRow fields = new KeyValueRow();
         database.read(Tables.KEY.name(), (key, value) -> {
-            if (!found.get()) {
-                var unused = revision(fields, key, bytes(value));
-                found.set(matches.test(ByteString.copyFrom(fields.key())));
+            var unused = revision(fields, key, bytes(value));
+            if (wanted.equals(ByteString.copyFrom(fields.key()))) {
+                found.set(!Revision.isTombstone(key));
             }
         });
         return found.get();
@@ -388,10 +387,9 @@ public final class SavedState implements Closeable {
      *
      * @return the last revision in the file
      */
-    public long fill(StateMachineStorage backend, long bumpRevisions, LongConsumer leftBytes)
-            throws IOException, StorageException {
+    public long fill(StateMachineStorage backend, LongConsumer leftBytes) throws IOException, StorageException {
         Restore restore = new Restore(List.of(() -> this), Long.MAX_VALUE);
-        return (Files.isDirectory(path) ? restore.importing() : restore).into(backend, bumpRevisions, leftBytes);
+        return (Files.isDirectory(path) ? restore.importing() : restore).into(backend, leftBytes);
     }
 
     BoltFile database() {

@@ -8,6 +8,7 @@ import io.garboard.spi.storage.Table;
 import io.garboard.spi.storage.WriteBatch;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -249,6 +250,28 @@ public final class BufferedStorage implements RowWriter, AutoCloseable {
             return complete(done);
         });
         return done;
+    }
+
+    /**
+     * Commits and fsyncs everything written so far, and waits for that. Call at startup, before the apply loop runs.
+     *
+     * @throws StorageException if the backend fails, or refuses a commit, as on a full disk
+     */
+    public void awaitDurable() throws StorageException {
+        var unused = flush();
+        CompletableFuture<AppliedPosition> done = sync();
+        while (!done.isDone()) {
+            if (commits.isRefused() || !(commits.hasOwnThreads() || commits.tryRunNext())) {
+                throw new StorageException(
+                        StorageException.Kind.TRANSIENT, "the backend refuses writes: " + commits.refusal());
+            } else if (commits.hasOwnThreads()) {
+                LockSupport.parkNanos(1_000_000);
+            }
+        }
+        StorageException failed = pending.failure();
+        if (failed != null) {
+            throw failed;
+        }
     }
 
     /** Fsyncs the backend, unless it is being replaced. Call on the commit loop. */

@@ -183,6 +183,7 @@ final class StateFixture {
                 new ReplicatedState.ApplyDurations(threads::nanoTime, Long.MAX_VALUE, OperationObserver.NONE),
                 ApplyConfig.DEFAULT,
                 threads::nanoTime,
+                null,
                 incoming,
                 () -> {});
         executor = new CommandExecutor(parts, headers);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.member.state.ClusterSettings;
+import io.garboard.core.service.CopyMark;
 import io.garboard.etcd.rpc.Member;
 import io.garboard.etcd.rpc.MemberAddRequest;
 import io.garboard.etcd.rpc.MemberAddResponse;
@@ -194,6 +195,22 @@ class MembershipTest {
             TestMember added = cluster.join("m4", false);
             TestCluster.awaitServing(added);
             assertThat(added.read("a")).isEqualTo("2");
+        }
+    }
+
+    @Test
+    void theForcedCopyOfAMigrationKeepsItsRevision() throws Exception {
+        try (TestCluster cluster = TestCluster.of(1, directory)) {
+            TestMember copy = cluster.leader();
+            copy.put(CopyMark.KEY.toStringUtf8(), "another");
+            copy.stop();
+
+            copy.start(
+                    cluster.links.network(copy.id),
+                    ClusterSettings.join(List.of()).forcedNew());
+
+            TestCluster.awaitServing(copy);
+            assertThat(copy.get().header().getRevision()).isEqualTo(2);
         }
     }
 

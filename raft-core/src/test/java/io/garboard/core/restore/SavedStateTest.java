@@ -1,6 +1,5 @@
 package io.garboard.core.restore;
 
-import io.garboard.core.backup.StreamAbort;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -8,10 +7,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import io.garboard.bolt.BoltWriter;
 import io.garboard.core.backup.ClientSnapshots;
+import io.garboard.core.backup.StreamAbort;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.membership.ClusterMembership;
 import io.garboard.core.metrics.DurationObserver;
-import io.garboard.core.mvcc.LoadedKeySpace;
 import io.garboard.core.row.Revision;
 import io.garboard.core.service.SnapshotStream;
 import io.garboard.core.storage.BackendCommitLoop;
@@ -164,7 +163,7 @@ class SavedStateTest {
         backend.commit(batch);
         InMemoryStorage restored = new InMemoryStorage();
         try (SavedState state = SavedState.open(save(), false)) {
-            state.fill(restored, 0, left -> {});
+            state.fill(restored, left -> {});
         }
         ClusterMembership older = new ClusterMembership(rows, 1);
         try (ReadView view = restored.openReadView()) {
@@ -182,14 +181,14 @@ class SavedStateTest {
         try (SavedState state = SavedState.open(file, false)) {
             assertThat(state.check().revision()).isEqualTo(REVISIONS + 1);
             assertThat(state.check().sizeBytes()).isEqualTo(Files.size(file) - 32);
-            state.fill(restored, 0, rows -> {});
+            state.fill(restored, rows -> {});
         }
         assertThat(rows(restored)).isEqualTo(rows(backend));
     }
 
     /** An etcd before 3.5.16 compacts away the newest rows if they are tombstones. */
     @Test
-    void aBumpStartsFromACompactionAfterTheLastRow() throws Exception {
+    void theRevisionIsThatOfACompactionAfterTheLastRow() throws Exception {
         WriteBatch batch = new WriteBatch();
         for (String name : List.of(Restore.SCHEDULED_COMPACTION, Restore.FINISHED_COMPACTION)) {
             batch.put(Tables.META, name.getBytes(US_ASCII), Revision.key(5_000, 0));
@@ -197,11 +196,8 @@ class SavedStateTest {
         backend.commit(batch);
         InMemoryStorage restored = new InMemoryStorage();
 
-        long revision = SavedState.open(save(), false).fill(restored, 1_000, left -> {});
+        long revision = SavedState.open(save(), false).fill(restored, left -> {});
 
-        try (ReadView view = restored.openReadView()) {
-            assertThat(LoadedKeySpace.scheduledCompactRevision(view)).isEqualTo(6_000);
-        }
         assertThat(revision).isEqualTo(5_000);
     }
 
@@ -218,7 +214,7 @@ class SavedStateTest {
             });
         }
         InMemoryStorage restored = new InMemoryStorage();
-        assertThat(new Restore(parts, Long.MAX_VALUE).into(restored, 0, left -> {}))
+        assertThat(new Restore(parts, Long.MAX_VALUE).into(restored, left -> {}))
                 .isEqualTo(REVISIONS + 1);
         assertThat(rows(restored)).isEqualTo(rows(backend));
         assertThat(openFiles()).isZero();
@@ -260,7 +256,7 @@ class SavedStateTest {
         Path file = save();
         InMemoryStorage restored = new InMemoryStorage();
         Restore restore = new Restore(List.of(() -> SavedState.open(file, false)), Long.MAX_VALUE);
-        restore.into(restored, 0, left -> {});
+        restore.into(restored, left -> {});
 
         assertThat(rows(restored).keySet()).noneMatch(row -> row.startsWith(Tables.ALARM.name()));
         assertThat(restore.warnings()).singleElement().asString().contains("CORRUPT alarm");
@@ -385,7 +381,7 @@ class SavedStateTest {
         Path file = pack(format, Files.readAllBytes(save()), "snapshots/", "__MACOSX/._on-demand");
         InMemoryStorage restored = new InMemoryStorage();
         try (SavedState state = SavedState.open(file, false, temp)) {
-            state.fill(restored, 0, left -> {});
+            state.fill(restored, left -> {});
         }
         assertThat(rows(restored)).isEqualTo(rows(backend));
 

@@ -21,6 +21,7 @@ import io.garboard.client.MemberClient;
 import io.garboard.config.ErrorText;
 import io.garboard.config.Times;
 import io.garboard.lifecycle.restore.BackupRestoration;
+import io.garboard.lifecycle.restore.Bump;
 import io.garboard.proxy.api.BackupRequests;
 import io.garboard.server.config.ConfigException;
 import io.garboard.server.plugin.OtherProviders;
@@ -31,7 +32,6 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -312,7 +312,7 @@ final class BackupCommand {
                     + " with the same revision.")
     void restore(@Mixin Output output, @Mixin StoreFlags flags, @Mixin PointFlags point, @Mixin NewMember member)
             throws IOException {
-        OptionalLong given = member.bump(output);
+        Bump given = member.bump(output);
         RestoreTarget target = point.target(output);
         try (BackupStore store =
                 flags.open(member.config().pluginDir(), member.config().backupConfig())) {
@@ -320,20 +320,23 @@ final class BackupCommand {
 
             RestorePlan plan = flags.plan(store, catalog, target, output);
             RevisionBump needed = RevisionBump.of(catalog, RestoreRecord.read(store), plan.revision());
-            long bump = given.orElseGet(needed::auto);
-            ChainReader.Result result;
+            Bump bump = given instanceof Bump.By ? given : new Bump.Auto(needed.highest());
+            BackupRestoration.Restored restored;
             try (Progress progress = output.progress("to restore")) {
-                result = BackupRestoration.run(OfflineRestore.into(member.config()), store, plan, bump, progress::left);
+                restored =
+                        BackupRestoration.run(OfflineRestore.into(member.config()), store, plan, bump, progress::left);
             }
+            ChainReader.Result result = restored.chain();
             report(output, result);
             OfflineRestore.into(member.config())
                     .splitWarning(result.savedVoters())
                     .ifPresent(output::warn);
-            needed.warning(bump).ifPresent(output::warn);
-            long restored = plan.revision() + bump;
+            if (bump instanceof Bump.By by) {
+                needed.warning(by.revisions()).ifPresent(output::warn);
+            }
             output.result(
-                    "restored into " + member.dataDir() + ": revision=" + restored,
-                    BackupJson.of(result).put("dataDir", member.dataDir()).put("revision", restored));
+                    "restored into " + member.dataDir() + ": revision=" + restored.revision(),
+                    BackupJson.of(result).put("dataDir", member.dataDir()).put("revision", restored.revision()));
         }
     }
 

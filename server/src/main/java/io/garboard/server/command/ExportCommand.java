@@ -6,6 +6,7 @@ import io.garboard.core.datadir.DataDir;
 import io.garboard.core.restore.SavedState;
 import io.garboard.core.restore.StoppedEtcd;
 import io.garboard.lifecycle.restore.BackupRestoration;
+import io.garboard.lifecycle.restore.Bump;
 import io.garboard.lifecycle.restore.ScratchMember;
 import io.garboard.lifecycle.restore.StoppedMemberReader;
 import io.garboard.lifecycle.startup.DirState;
@@ -169,7 +170,10 @@ final class ExportCommand implements Callable<Integer> {
     private void restore(ScratchMember member) throws IOException {
         try (BackupStore store = backups.open(pluginDir)) {
             RestorePlan plan = backups.plan(store, Catalog.read(store), point.target(output), output);
-            BackupCommand.warn(output, BackupRestoration.run(member.restoration(), store, plan, 0, left -> {}));
+            BackupCommand.warn(
+                    output,
+                    BackupRestoration.run(member.restoration(), store, plan, Bump.NONE, left -> {})
+                            .chain());
         }
     }
 }

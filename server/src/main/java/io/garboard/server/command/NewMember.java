@@ -1,6 +1,7 @@
 package io.garboard.server.command;
 
 import io.garboard.config.Revisions;
+import io.garboard.lifecycle.restore.Bump;
 import io.garboard.server.config.ConfigException;
 import io.garboard.server.config.ConfigLoader;
 import io.garboard.server.config.ServerConfig;
@@ -10,7 +11,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
@@ -71,20 +72,22 @@ final class NewMember {
     @Option(
             names = "--bump-revision",
             paramLabel = "N|auto",
-            description = "Raise the revision by N, so that watchers relist. Kubernetes needs it: choose more than"
-                    + " the number of writes since the snapshot. With backup restore, auto goes beyond every revision"
-                    + " in the store.")
-    private String bumpRevision = "0";
+            description =
+                    "Raise the revision by exactly N, or keep it and the history with 0. Default: auto, which goes"
+                            + " beyond every revision that clients have seen, so that they list again.")
+    private @Nullable String bumpRevision;
 
     @Option(
             names = "--mark-compacted",
             description = "Mark the bumped revision as compacted. Required with --bump-revision N.")
     private boolean markCompacted;
 
-    /** Returns the value of {@code --bump-revision}, or empty for {@code auto}. */
-    OptionalLong bump(Output output) {
-        if (bumpRevision.equalsIgnoreCase("auto")) {
-            return OptionalLong.empty();
+    /** Returns the value of {@code --bump-revision}. */
+    Bump bump(Output output) {
+        if (bumpRevision == null) {
+            return new Bump.Default();
+        } else if (bumpRevision.equalsIgnoreCase("auto")) {
+            return new Bump.Auto(0);
         }
         // The bump is limited because backup file names have room for revisions of only 18 digits.
         long revisions = Revisions.parse(bumpRevision).orElse(Long.MAX_VALUE);
@@ -96,7 +99,7 @@ final class NewMember {
             throw output.misuse("--mark-compacted required if --revision-bump > 0: give both --mark-compacted and a"
                     + " positive --bump-revision, or neither");
         }
-        return OptionalLong.of(revisions);
+        return new Bump.By(revisions);
     }
 
     /** Returns the server configuration that the member's first start would derive from these flags. */

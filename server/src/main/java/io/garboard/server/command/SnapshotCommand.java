@@ -8,6 +8,7 @@ import io.garboard.core.restore.SavedState;
 import io.garboard.core.restore.SavedState.Summary;
 import io.garboard.etcd.rpc.KVGrpc;
 import io.garboard.etcd.rpc.RangeRequest;
+import io.garboard.lifecycle.restore.Bump;
 import io.garboard.lifecycle.restore.Restoration;
 import io.garboard.lifecycle.restore.StoppedMemberReader;
 import io.garboard.server.wiring.OfflineRestore;
@@ -175,10 +176,7 @@ final class SnapshotCommand {
                                     "CAN LOSE WRITES: skip the integrity check, for a database copied from a data directory. For a data directory of Garboard, also ignore a missing, corrupt or stale WAL.")
                     boolean skipHashCheck)
             throws IOException {
-        long bump = member.bump(output)
-                .orElseThrow(() -> output.misuse(
-                        "--bump-revision auto needs backup restore: a snapshot does not know the revisions after it. Give a number"
-                                + " above the writes since the snapshot plus the bumps of earlier restores"));
+        Bump bump = member.bump(output);
         long revision;
         try (Progress progress = output.progress("to restore")) {
             revision = OfflineRestore.into(member.config())

@@ -74,11 +74,11 @@ record MemberStarter(
     private Started complete(Need.Open open, @Nullable SelfManagement managed, Started started)
             throws IOException, InterruptedException {
         RaftMember member = started.member();
-        if (managed != null) {
-            managed.onMemberStarted(member);
-        }
         Need need;
         try {
+            if (managed != null) {
+                managed.onMemberStarted(member);
+            }
             need = open.then().with(member.membership(), member.mayHaveLostDisk());
         } catch (IOException e) {
             closeAfter(e, member);

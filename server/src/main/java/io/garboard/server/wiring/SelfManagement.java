@@ -91,9 +91,8 @@ final class SelfManagement implements AutoCloseable {
         return surveys;
     }
 
-    void onMemberStarted(RaftMember member) {
-        backups.onMemberStarted(
-                BackupWiring.saved(member, starter.data()), member.header().getRevision());
+    void onMemberStarted(RaftMember member) throws IOException {
+        backups.onMemberStarted(BackupWiring.saved(member, starter.data()), member.unbumpedRevision());
     }
 
     /** Meets the running member's needs on a thread of their own. */

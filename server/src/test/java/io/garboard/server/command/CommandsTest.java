@@ -317,15 +317,6 @@ class CommandsTest {
                         "restore",
                         "saved.db",
                         "--data-dir=none",
-                        "--bump-revision=auto",
-                        "--mark-compacted"))
-                .isEqualTo(ExitCode.USAGE);
-        assertThat(err()).contains("auto needs backup restore");
-        assertThat(run(
-                        "snapshot",
-                        "restore",
-                        "saved.db",
-                        "--data-dir=none",
                         "--bump-revision=" + Long.MAX_VALUE,
                         "--mark-compacted"))
                 .isEqualTo(ExitCode.USAGE);

@@ -15,6 +15,7 @@ import io.garboard.core.wal.WalIdentity;
 import io.garboard.core.wal.WalOptions;
 import io.garboard.core.wal.WriteAheadLog;
 import io.garboard.encryption.local.LocalKeyFile;
+import io.garboard.lifecycle.restore.Bump;
 import io.garboard.lifecycle.startup.Bootstrap;
 import io.garboard.lifecycle.startup.DirState;
 import io.garboard.lifecycle.startup.StartEnvironment;
@@ -293,7 +294,7 @@ class ServerHostTest {
     }
 
     private void restoreAs(String... flags) throws Exception {
-        OfflineRestore.into(config(flags)).make(0, (backend, work) -> 1);
+        OfflineRestore.into(config(flags)).make(Bump.NONE, (backend, work) -> 1);
     }
 
     /** What a plug-in shows when an option that names its database is missing or wrong. */

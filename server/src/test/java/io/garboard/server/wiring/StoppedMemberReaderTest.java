@@ -101,13 +101,14 @@ class StoppedMemberReaderTest {
         String source = dir.root().toString();
 
         SoftAssertions softly = new SoftAssertions();
-        check(softly, restore, "restore", source, "--data-dir=" + directory.resolve("strict"));
+        check(softly, restore, "restore", source, "--data-dir=" + directory.resolve("strict"), "--bump-revision=0");
         check(
                 softly,
                 skipHashCheck,
                 "restore",
                 source,
                 "--data-dir=" + directory.resolve("lenient"),
+                "--bump-revision=0",
                 "--skip-hash-check");
         check(softly, export, "export", source, directory.resolve("plain.db").toString());
         softly.assertAll();

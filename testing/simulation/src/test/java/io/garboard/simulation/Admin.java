@@ -16,6 +16,7 @@ import io.garboard.etcd.rpc.MemberRemoveResponse;
 import io.garboard.etcd.rpc.MemberUpdateRequest;
 import io.garboard.etcd.rpc.MemberUpdateResponse;
 import io.garboard.etcd.rpc.SnapshotResponse;
+import io.garboard.lifecycle.restore.Bump;
 import io.garboard.lifecycle.restore.Restoration;
 import io.garboard.lifecycle.startup.StartEnvironment;
 import io.garboard.server.wiring.ClusterBootstrap;
@@ -23,7 +24,6 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CompletionException;
 import java.util.function.BiConsumer;
@@ -194,12 +194,13 @@ record Admin(OperatorSimulation simulation) {
         ManagedMachine machine = setup.machine;
         StartEnvironment environment = new StartEnvironment(
                 simulation.schedule::nowNanos,
-                () -> Instant.EPOCH,
+                simulation::now,
                 new RandomAdapter(machine.random.split()),
                 Runnable::run);
         Restoration restoration = new Restoration(
                 machine.dir, machine.site, new ClusterBootstrap(setup.parse(flags)).newCluster(), environment);
-        var unused = restoration.run(file, null, new Restoration.Options(false, 0), left -> {}, warning -> {});
+        var unused = restoration.run(
+                file, null, new Restoration.Options(false, new Bump.Default()), left -> {}, warning -> {});
         switchOn(setup);
     }
 }

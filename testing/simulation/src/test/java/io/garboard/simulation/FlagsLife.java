@@ -164,7 +164,7 @@ final class FlagsLife extends ManagedLife implements StoreBackups.Host {
         backupAges = new BackupCheck(this::metric, peers::reports, BackupDriver.CHANGES_EVERY, this::now);
         checks.add(backupAges);
         if (backups != null) {
-            backups.onMemberStarted(saved, member.header().getRevision());
+            backups.onMemberStarted(saved, member.unbumpedRevision());
         }
     }
 

@@ -33,7 +33,6 @@ abstract class ManagedLife implements SimulatedThreads.Planner {
     static final WalOptions WAL_OPTIONS = new WalOptions(4096, 4096, 4 << 10, true);
 
     private static final long MILLI = 1_000_000;
-    private static final Instant START = Instant.parse("2026-01-01T00:00:00Z");
 
     interface Task {
         void run() throws IOException;
@@ -190,7 +189,7 @@ abstract class ManagedLife implements SimulatedThreads.Planner {
     }
 
     Instant now() {
-        return START.plusNanos(simulation.schedule.nowNanos());
+        return simulation.now();
     }
 
     private MemberEnvironment environment() {
@@ -204,7 +203,7 @@ abstract class ManagedLife implements SimulatedThreads.Planner {
                             node = NodeDriver.open(config, environment, directory, options, state, founding);
                             return node.node();
                         }),
-                () -> simulation.schedule.nowNanos() / MILLI,
+                () -> now().toEpochMilli(),
                 network,
                 this::removed,
                 CommandFormat.CURRENT);

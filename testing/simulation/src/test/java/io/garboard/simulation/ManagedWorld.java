@@ -2,6 +2,7 @@ package io.garboard.simulation;
 
 import io.garboard.lifecycle.selfmanaged.Waiting;
 import java.io.PrintStream;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -16,6 +17,7 @@ import java.util.TreeMap;
 abstract class ManagedWorld {
 
     static final long SECOND = 1_000_000_000L;
+    private static final Instant START = Instant.parse("2026-01-01T00:00:00Z");
 
     final Schedule schedule = new Schedule();
     final Trace trace;
@@ -54,6 +56,10 @@ abstract class ManagedWorld {
 
     boolean isCut(ManagedMachine one, ManagedMachine other) {
         return cuts.contains(link(one, other));
+    }
+
+    Instant now() {
+        return START.plusNanos(schedule.nowNanos());
     }
 
     void count(String what) {

@@ -14,7 +14,7 @@ enum PrintedStep {
     KEEP_ONE_CLUSTER("Choose the cluster to keep"),
     FORCE_NEW_CLUSTER("the highest revision once with --force-new-cluster"),
     REMOVE_FORCE_FLAG("Remove --force-new-cluster .*?restart"),
-    DELETE_KEPT_WAL("Then delete the kept WAL"),
+    DELETE_KEPT_WAL("Otherwise delete the kept WAL"),
     SHORTEN_LIST("gone for good out of every member's initial-cluster"),
     EXTEND_LIST("add them to every member's initial-cluster"),
     REMOVE_SETTINGS("Remove ([a-z -]+) from every member"),

@@ -59,12 +59,13 @@ public record BackupStoreCheck(BackupTask task, boolean selfManaged, Supplier<St
                 .of(
                         "The backup store is ahead: it has later writes than the data that this cluster started on, as after a disk was rolled back. They are in "
                                 + other.description())
-                .withNextStep("If you keep this data, " + restart + "To get the later writes back, "
+                .withNextStep((other.hasLaterRevision() ? "If you keep this data, " + restart : "")
+                        + "To get the later writes back, "
                         + (selfManaged
                                 ? "set " + Action.restoreOf(other.timeline()) + " on every member"
                                 : "stop every member, move its data aside, and run garboard backup restore --backup-config FILE --timeline "
                                         + other.timeline()
-                                        + " --bump-revision auto with its --data-dir, --name, --initial-advertise-peer-urls and --initial-cluster")
+                                        + " with its --data-dir, --name, --initial-advertise-peer-urls and --initial-cluster")
                         + "; that discards what this cluster has written since. To give up that lineage instead, "
                         + supersede);
     }

@@ -13,22 +13,23 @@ import java.util.function.LongConsumer;
 public final class BackupRestoration {
     private BackupRestoration() {}
 
-    /**
-     * Restores the planned chain, and falls back to other backup files if some are unreadable.
-     *
-     * @param bumpRevisions see {@link io.garboard.core.restore.Restore#into}
-     */
-    public static ChainReader.Result run(
-            Restoration target, BackupStore store, RestorePlan first, long bumpRevisions, LongConsumer leftBytes)
+    /** @param revision see {@link Restoration#make} */
+    public record Restored(ChainReader.Result chain, long revision) {}
+
+    /** Restores the planned chain, and falls back to other backup files if some are unreadable. */
+    public static Restored run(
+            Restoration target, BackupStore store, RestorePlan first, Bump bump, LongConsumer leftBytes)
             throws IOException {
-        return ChainReader.withFallback(store, first, plan -> {
+        long[] revision = new long[1];
+        ChainReader.Result chain = ChainReader.withFallback(store, first, plan -> {
             ChainReader.Result[] result = new ChainReader.Result[1];
-            target.make(bumpRevisions, (backend, work) -> {
-                result[0] = new ChainReader(store, work).restore(plan, backend, bumpRevisions, leftBytes);
+            revision[0] = target.make(bump, (backend, work) -> {
+                result[0] = new ChainReader(store, work).restore(plan, backend, leftBytes);
                 return plan.revision();
             });
             return result[0];
         });
+        return new Restored(chain, revision[0]);
     }
 
     /**

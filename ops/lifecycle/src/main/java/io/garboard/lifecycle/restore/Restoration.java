@@ -1,11 +1,15 @@
 package io.garboard.lifecycle.restore;
 
+import io.garboard.core.cluster.ClusterMember;
+import io.garboard.core.command.BumpRevision;
+import io.garboard.core.command.Command;
 import io.garboard.core.datadir.BackendOpener;
 import io.garboard.core.datadir.DataDir;
 import io.garboard.core.datadir.Swap;
 import io.garboard.core.member.bootstrap.LogBootstrap;
+import io.garboard.core.mvcc.RevisionBumps;
 import io.garboard.core.restore.SavedState;
-import io.garboard.core.service.KubernetesPrefixes;
+import io.garboard.core.service.CopyMark;
 import io.garboard.lifecycle.restore.StoppedMemberReader.Purpose;
 import io.garboard.lifecycle.startup.Bootstrap;
 import io.garboard.lifecycle.startup.DirState;
@@ -29,15 +33,15 @@ import java.util.function.LongConsumer;
  */
 public record Restoration(DataDir dir, BackendOpener backends, Bootstrap.Result cluster, StartEnvironment environment) {
 
-    /** Restore options: whether to skip the hash check and tolerate WAL faults, and what to add to the revision. */
-    public record Options(boolean skipHash, long bumpRevisions) {}
+    /** Restore options: whether to skip the hash check and tolerate WAL faults, and how to bump the revision. */
+    public record Options(boolean skipHash, Bump bump) {}
 
     /**
      * Restores a snapshot file or the data directory of a stopped member.
      *
      * @param stopped reads {@code file} if that is a Garboard data directory
      * @param leftBytes a progress callback, which receives the number of bytes that remain
-     * @return the revision at which the new cluster starts
+     * @return see {@link #make}
      * @throws IOException if the target already has a member's data, the file is corrupt, or the disk fails
      */
     public long run(
@@ -45,14 +49,13 @@ public record Restoration(DataDir dir, BackendOpener backends, Bootstrap.Result 
             throws IOException {
         DataDir source = DataDir.of(dir.disk(), file, null);
         if (Files.isDirectory(file) && DirState.isGarboards(source)) {
-            return make(options.bumpRevisions(), (backend, work) -> {
+            return make(options.bump(), (backend, work) -> {
                 StoppedMemberReader.Content member = stopped.read(
                         source, work, options.skipHash() ? Purpose.LENIENT_RESTORE : Purpose.RESTORE, warnings);
                 try (SavedState state = member.state()) {
                     state.corruptionWarning().ifPresent(warnings);
                     splitWarning(member.voters()).ifPresent(warnings);
-                    bumpWarning(state, options).ifPresent(warnings);
-                    return state.fill(backend, options.bumpRevisions(), leftBytes);
+                    return state.fill(backend, leftBytes);
                 }
             });
         }
@@ -72,10 +75,14 @@ public record Restoration(DataDir dir, BackendOpener backends, Bootstrap.Result 
                 // Without the hash check, only a scan of the rows can show that the snapshot is corrupt.
                 var unused = state.check();
             }
-            bumpWarning(state, options).ifPresent(warnings);
-            return make(
-                    options.bumpRevisions(),
-                    (backend, work) -> state.fill(backend, options.bumpRevisions(), leftBytes));
+            Bump bump = options.bump();
+            if (bump instanceof Bump.Default && state.hasKey(CopyMark.KEY)) {
+                warnings.accept(
+                        "the snapshot is of a migration, so it keeps its revision. If you restore it for any other"
+                                + " purpose, do that again with --bump-revision auto");
+                bump = Bump.NONE;
+            }
+            return make(bump, (backend, work) -> state.fill(backend, leftBytes));
         }
     }
 
@@ -93,30 +100,45 @@ public record Restoration(DataDir dir, BackendOpener backends, Bootstrap.Result 
                 : Optional.empty();
     }
 
-    private static Optional<String> bumpWarning(SavedState state, Options options) throws IOException {
-        KubernetesPrefixes kubernetes = KubernetesPrefixes.DEFAULT.andWellKnown();
-        return options.bumpRevisions() == 0
-                        && state.hasKey(
-                                key -> kubernetes.contains(key) || key.equals(KubernetesPrefixes.COMPACTION_KEY))
-                ? Optional.of(
-                        "this is Kubernetes' data, and the revision is not bumped, so API servers that have seen a later state keep"
-                                + " serving it from their caches. Restore again with --bump-revision 1000000000 --mark-compacted, or"
-                                + " restart every API server, and then their clients")
-                : Optional.empty();
-    }
-
-    /** Creates a member with the rows that {@code loader} writes, and returns its starting revision. */
-    public long make(long bumpRevisions, StagedMember.RowLoader loader) throws IOException {
+    /**
+     * Creates a member with the rows that {@code loader} writes, and returns its revision. Several members that bump
+     * automatically do so at their first start, since each is restored at another time.
+     */
+    public long make(Bump bump, StagedMember.RowLoader loader) throws IOException {
+        List<ClusterMember> members = cluster.settings().initialMembers();
+        boolean bumpsAtStart = members.size() > 1 && !(bump instanceof Bump.By);
         try (StagedMember staged = StagedMember.create(dir)) {
-            long revision = staged.fill(backends, 0, environment.random(), loader);
+            long revision = staged.fill(backends, bumpsAtStart ? 1 : 0, environment.random(), (backend, work) -> {
+                long restored = loader.run(backend, work);
+                long bumped = bumped(bump, restored, bumpsAtStart);
+                if (bumped > restored) {
+                    RevisionBumps.write(backend, bumped);
+                }
+                return bumped;
+            });
+            Command makeBumpDue = Command.newBuilder()
+                    .setBumpRevision(BumpRevision.getDefaultInstance())
+                    .build();
             LogBootstrap.create(
                     environment.wal(dir),
                     staged.wal(),
                     cluster.identity(),
-                    cluster.settings().initialMembers(),
-                    List.of());
+                    members,
+                    bumpsAtStart ? List.of(makeBumpDue.toByteArray()) : List.of());
             new Swap(dir).commitMember();
-            return revision + bumpRevisions;
+            return revision;
         }
+    }
+
+    private long bumped(Bump bump, long restored, boolean bumpsAtStart) {
+        if (bump instanceof Bump.By by) {
+            return restored + by.revisions();
+        }
+        long highest = Math.max(restored, bump instanceof Bump.Auto auto ? auto.highest() : 0);
+        long nowMillis = environment.clock().millis();
+        // At their start, the members know only the clock and their own revision.
+        return bumpsAtStart && RevisionBumps.isClockAhead(highest, nowMillis)
+                ? restored
+                : RevisionBumps.after(highest, nowMillis);
     }
 }

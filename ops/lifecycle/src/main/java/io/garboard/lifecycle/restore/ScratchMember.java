@@ -145,7 +145,8 @@ public final class ScratchMember implements AutoCloseable {
     }
 
     private Lifecycle lifecycle() {
-        return new Lifecycle(dir, settings.flags, settings.base, settings.host, StartEnvironment.system());
+        return new Lifecycle(
+                dir, settings.flags, settings.base.keepingRevision(), settings.host, StartEnvironment.system());
     }
 
     private RaftMember start() throws IOException, StorageException {

@@ -12,6 +12,7 @@ import io.garboard.core.datadir.Name;
 import io.garboard.core.datadir.Swap;
 import io.garboard.core.member.bootstrap.LogBootstrap;
 import io.garboard.core.member.bootstrap.WalBinding;
+import io.garboard.core.mvcc.RevisionBumps;
 import io.garboard.core.peer.wire.StagedRestore;
 import io.garboard.core.restore.Workspace;
 import io.garboard.core.wal.WalIdentity;
@@ -38,7 +39,6 @@ final class StagedBackend {
     private final BackupStore store;
     private final BackendOpener backends;
     private final RestorePlan plan;
-    private final long bump;
     /** Identifies the restored data, so that a staged backend is reused only for the same backup and options. */
     private final String id;
 
@@ -51,8 +51,7 @@ final class StagedBackend {
             DataDir dir,
             BackupStore store,
             String backend,
-            RestorePlan plan,
-            long bump) {
+            RestorePlan plan) {
         this.host = host;
         this.environment = environment;
         this.progressNanos = environment.nanoClock().getAsLong();
@@ -60,17 +59,12 @@ final class StagedBackend {
         this.store = store;
         this.backends = host.backends(backend);
         this.plan = plan;
-        this.bump = bump;
-        this.id = plan.end().timeline() + "-i" + plan.end().index() + "-r" + plan.revision() + "-" + bump + "-"
+        this.id = plan.end().timeline() + "-i" + plan.end().index() + "-r" + plan.revision() + "-"
                 + Integer.toHexString(backend.hashCode());
     }
 
     RestorePlan plan() {
         return plan;
-    }
-
-    long revision() {
-        return plan.revision() + bump;
     }
 
     boolean exists() throws IOException {
@@ -98,7 +92,7 @@ final class StagedBackend {
     private ChainReader.Result load(RestorePlan attempt, Workspace work) throws IOException {
         new Swap(dir).discardStaged();
         try (StateMachineStorage backend = backends.open(dir.path(Name.RESTORED))) {
-            ChainReader.Result result = new ChainReader(store, work).restore(attempt, backend, bump, this::progress);
+            ChainReader.Result result = new ChainReader(store, work).restore(attempt, backend, this::progress);
             sizeBytes = backend.size().inUseBytes();
             return result;
         } catch (StorageException e) {
@@ -117,8 +111,10 @@ final class StagedBackend {
      * Replaces the member's data with the staged backend and a new WAL. The present data is untouched until every row
      * has been reread and the store has the restore's record. From {@code reset} on, the new data counts as incomplete:
      * after a crash the next start erases it, and restores again.
+     *
+     * @param revision the bumped revision, at which the cluster starts
      */
-    void commit(String restoreId, Backups.Reset reset, WalIdentity identity, ClusterMember initialMember)
+    void commit(String restoreId, long revision, Backups.Reset reset, WalIdentity identity, ClusterMember initialMember)
             throws IOException {
         // Clearing the marker first ensures that the staged backend is rebuilt after any failure below.
         dir.markers().clearStaged();
@@ -128,8 +124,9 @@ final class StagedBackend {
         try (StateMachineStorage backend = backends.open(dir.path(Name.RESTORED))) {
             // The old cluster may have written more backups since this backend was staged.
             LineageStore.addReplaced(backend, plan.replacedTimelines());
+            RevisionBumps.write(backend, revision);
             LogBootstrap.initializeRestored(backend);
-            new RestoreRecord(revision(), restoreId).writeTo(store);
+            new RestoreRecord(revision, restoreId).writeTo(store);
             reset.run();
             WalBinding.create(backend, dir.markers().wal(), environment.random());
             backend.sync();

@@ -19,6 +19,7 @@ import io.garboard.core.command.EncryptionState;
 import io.garboard.core.datadir.BackendOpener;
 import io.garboard.core.datadir.DataDir;
 import io.garboard.core.datadir.Name;
+import io.garboard.core.mvcc.RevisionBumps;
 import io.garboard.core.peer.wire.StagedRestore;
 import io.garboard.core.peer.wire.StoredBackups;
 import io.garboard.core.restore.Workspace;
@@ -253,17 +254,18 @@ public final class StoreBackups implements Backups {
         if (!staged.exists()) {
             var unused = staged.build(new Workspace(dir.path(Name.RESTORE)));
         }
-        staged.commit(setting == null ? "" : setting.id(), reset, identity, initialMember);
-        LOG.info("restored: the cluster starts at revision {}, with all history compacted", staged.revision());
+        long highest = RevisionBump.of(Catalog.outline(store()), RestoreRecord.read(store()), plan.revision())
+                .highest();
+        long revision = RevisionBumps.after(highest, environment.clock().millis());
+        staged.commit(setting == null ? "" : setting.id(), revision, reset, identity, initialMember);
+        LOG.info("restored: the cluster starts at revision {}, with all history compacted", revision);
     }
 
     private StagedBackend backend(ClusterGoal.@Nullable Restore setting, String backend) throws IOException {
         Catalog catalog = Catalog.outline(store());
         RestorePlan plan = plan(catalog, setting).expanded(store());
-        long bump = RevisionBump.of(catalog, RestoreRecord.read(store()), plan.revision())
-                .auto();
         dir.disk().createDirectories(dir.path(Name.RESTORE));
-        return new StagedBackend(host, environment, dir, store(), backend, plan, bump);
+        return new StagedBackend(host, environment, dir, store(), backend, plan);
     }
 
     private RestorePlan plan(Catalog outline, ClusterGoal.@Nullable Restore setting) throws IOException {

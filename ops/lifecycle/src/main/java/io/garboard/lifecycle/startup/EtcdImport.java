@@ -218,7 +218,7 @@ public final class EtcdImport implements Waiter<Step>, Closeable {
     private long copy(StateMachineStorage backend) throws IOException, StorageException {
         AtomicLong step = new AtomicLong();
         try (SavedState state = StoppedEtcd.open(dir.root())) {
-            long last = state.fill(backend, 0, left -> {
+            long last = state.fill(backend, left -> {
                 if (step.getAndSet(left >> PROGRESS_SHIFT) != left >> PROGRESS_SHIFT) {
                     LOG.info("importing etcd's data: {} MiB left", left >> 20);
                 }

@@ -226,7 +226,10 @@ final class ManagedStartup implements Waiter<Startup.Plan> {
                 return restore(policy, restore.setting());
             } else if (step instanceof Step.BootstrapCluster) {
                 LOG.info("bootstrapping a new cluster: every member is empty, and there is no backup");
+                boolean startsOver = goal.pendingContinueFrom(own.getDecisionsList()) != null;
                 setAside(policy);
+                // The former cluster's clients have seen its revisions.
+                dir.markers().wal().setOutrun(startsOver);
                 if (goal.members().size() == 1) {
                     dir.markers().wal().setBootstrappedAlone(true);
                 }

@@ -1,8 +1,8 @@
 package io.garboard.core.member.monitors;
 
-import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.garboard.core.apply.Headers;
+import io.garboard.core.apply.MigrationCopy;
 import io.garboard.core.auth.SimpleTokens;
 import io.garboard.core.command.Command;
 import io.garboard.core.compaction.AutoCompaction;
@@ -17,8 +17,6 @@ import io.garboard.core.member.state.MemberState;
 import io.garboard.core.member.state.Proposals;
 import io.garboard.core.member.state.Scheduler;
 import io.garboard.core.mvcc.MvccStore;
-import io.garboard.core.mvcc.ResponseBudget;
-import io.garboard.core.mvcc.Result;
 import io.garboard.core.node.Leadership;
 import io.garboard.core.service.CopyMark;
 import io.garboard.core.service.RequestContext;
@@ -26,7 +24,6 @@ import io.garboard.core.service.ResponseCallback;
 import io.garboard.core.storage.BackendScrub;
 import io.garboard.core.storage.BufferedStorage;
 import io.garboard.core.storage.UncheckedBackendFailure;
-import io.garboard.etcd.mvcc.KeyValue;
 import io.garboard.etcd.rpc.CompactionRequest;
 import io.garboard.etcd.rpc.CompactionResponse;
 import io.garboard.etcd.rpc.LeaseCheckpoint;
@@ -34,8 +31,6 @@ import io.garboard.etcd.rpc.LeaseCheckpointRequest;
 import io.garboard.etcd.rpc.LeaseCheckpointResponse;
 import io.garboard.etcd.rpc.LeaseRevokeRequest;
 import io.garboard.etcd.rpc.LeaseRevokeResponse;
-import io.garboard.etcd.rpc.RangeRequest;
-import io.garboard.etcd.wire.RangeResponse;
 import io.garboard.spi.storage.StorageException;
 import java.time.Duration;
 import java.util.List;
@@ -156,14 +151,8 @@ public final class PeriodicTasks {
      * returns true on a read error, so that no lease expires by mistake.
      */
     private boolean isMigrationCopy() {
-        RangeRequest request = RangeRequest.newBuilder().setKey(CopyMark.KEY).build();
         try {
-            Result<RangeResponse> mark = store.range(request, headers, null, ResponseBudget.ofUnusedResponse());
-            for (ByteString row : mark.value().getKvsList()) {
-                long own = headers.header(0).getClusterId();
-                return !KeyValue.parseFrom(row).getValue().equals(CopyMark.valueOf(own));
-            }
-            return false;
+            return MigrationCopy.isCopy(store, headers);
         } catch (StorageException | InvalidProtocolBufferException e) {
             UncheckedBackendFailure.rethrow(e);
             LOG.warn("lease expiry is postponed, failed to read the migration marker: {}", e.getMessage());

@@ -10,6 +10,7 @@ import java.util.List;
  * @param initialMembers a new cluster's members, including this one; written only to a new WAL; empty when joining
  * @param remotes the members fetched from a peer when joining; used until the log supplies their addresses
  * @param forceNew whether this start removes all other members ({@code --force-new-cluster})
+ * @param bumpsRevision false for a member that only reads data, and so must keep its revision after a recovery
  * @param strictReconfigCheck rejects membership changes that would lose quorum ({@code --strict-reconfig-check})
  * @param maxLearners {@code --max-learners}
  * @param corruptCheckInterval how often the leader compares the members' data; zero for never
@@ -19,6 +20,7 @@ public record ClusterSettings(
         List<ClusterMember> initialMembers,
         List<ClusterMember> remotes,
         boolean forceNew,
+        boolean bumpsRevision,
         boolean strictReconfigCheck,
         int maxLearners,
         Duration corruptCheckInterval,
@@ -31,12 +33,12 @@ public record ClusterSettings(
 
     /** Returns settings that bootstrap a new cluster, with etcd's defaults otherwise. */
     public static ClusterSettings bootstrap(List<ClusterMember> initialMembers) {
-        return new ClusterSettings(initialMembers, List.of(), false, true, 1, Duration.ZERO, Duration.ZERO);
+        return new ClusterSettings(initialMembers, List.of(), false, true, true, 1, Duration.ZERO, Duration.ZERO);
     }
 
     /** Returns settings that join an existing cluster, with etcd's defaults otherwise. */
     public static ClusterSettings join(List<ClusterMember> remotes) {
-        return new ClusterSettings(List.of(), remotes, false, true, 1, Duration.ZERO, Duration.ZERO);
+        return new ClusterSettings(List.of(), remotes, false, true, true, 1, Duration.ZERO, Duration.ZERO);
     }
 
     /** Returns a copy for a member without a WAL, to which {@code --force-new-cluster} does not apply. */
@@ -45,6 +47,7 @@ public record ClusterSettings(
                 newInitialMembers,
                 newRemotes,
                 false,
+                bumpsRevision,
                 strictReconfigCheck,
                 maxLearners,
                 corruptCheckInterval,
@@ -60,6 +63,19 @@ public record ClusterSettings(
                 initialMembers,
                 remotes,
                 force,
+                bumpsRevision,
+                strictReconfigCheck,
+                maxLearners,
+                corruptCheckInterval,
+                compactHashCheckInterval);
+    }
+
+    public ClusterSettings keepingRevision() {
+        return new ClusterSettings(
+                initialMembers,
+                remotes,
+                forceNew,
+                false,
                 strictReconfigCheck,
                 maxLearners,
                 corruptCheckInterval,
@@ -68,11 +84,25 @@ public record ClusterSettings(
 
     public ClusterSettings withRules(boolean strict, int learnersMax) {
         return new ClusterSettings(
-                initialMembers, remotes, forceNew, strict, learnersMax, corruptCheckInterval, compactHashCheckInterval);
+                initialMembers,
+                remotes,
+                forceNew,
+                bumpsRevision,
+                strict,
+                learnersMax,
+                corruptCheckInterval,
+                compactHashCheckInterval);
     }
 
     public ClusterSettings withChecks(Duration corruptCheck, Duration compactHashCheck) {
         return new ClusterSettings(
-                initialMembers, remotes, forceNew, strictReconfigCheck, maxLearners, corruptCheck, compactHashCheck);
+                initialMembers,
+                remotes,
+                forceNew,
+                bumpsRevision,
+                strictReconfigCheck,
+                maxLearners,
+                corruptCheck,
+                compactHashCheck);
     }
 }

@@ -201,7 +201,7 @@ public record MemberState(
      */
     public ReplicatedState machine(
             MemberConfig config,
-            LongSupplier nanoClock,
+            MemberEnvironment environment,
             @Nullable IncomingSnapshots snapshots,
             Runnable membershipChanged) {
         return new ReplicatedState(
@@ -211,7 +211,8 @@ public record MemberState(
                 hub,
                 applyDurations,
                 config.pace(),
-                nanoClock,
+                environment.nanoClock(),
+                config.cluster().bumpsRevision() ? environment.wallClock() : null,
                 snapshots,
                 membershipChanged);
     }

@@ -122,6 +122,7 @@ class AgedBackupTest {
                         "backup",
                         "restore",
                         backups,
+                        "--bump-revision=0",
                         "--to-revision=" + hash.getHeader().getRevision(),
                         "--data-dir=" + copy.dataDirectory());
                 copy.start();

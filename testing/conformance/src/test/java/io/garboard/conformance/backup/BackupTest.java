@@ -132,7 +132,8 @@ class BackupTest {
     private void isBack(long revision, int hash, String... target) throws Exception {
         try (ServerProcess restored = ServerProcess.prepare(KIND)) {
             List<String> arguments = new ArrayList<>(List.of(target));
-            arguments.addAll(List.of("--data-dir", restored.dataDirectory().toString()));
+            arguments.addAll(List.of(
+                    "--bump-revision=0", "--data-dir", restored.dataDirectory().toString()));
             assertThat(backup("restore", arguments.toArray(String[]::new))).contains("revision=" + revision);
             restored.start();
             try (EtcdClient client = restored.connect()) {
@@ -187,6 +188,7 @@ class BackupTest {
         try (ServerProcess setBack = ServerProcess.prepare(KIND, flag())) {
             backup(
                     "restore",
+                    "--bump-revision=0",
                     "--to-revision",
                     Long.toString(kept),
                     "--data-dir",
@@ -232,10 +234,10 @@ class BackupTest {
         String empty = timelineUpTo(1);
         assertThatThrownBy(() -> backup("restore", "--data-dir", target))
                 .hasMessageContainingAll("--timeline", "\n  timeline " + real, "\n  timeline " + empty);
-        assertThat(backup("restore", "--data-dir", target, "--timeline", real)).contains("revision=2");
+        assertThat(backup("restore", "--data-dir", target, "--timeline", real)).contains("restoring revision 2 ");
 
         backup("supersede", "--timeline", empty, "--by", real);
-        assertThat(backup("restore", "--data-dir", target + "-again")).contains("revision=2");
+        assertThat(backup("restore", "--data-dir", target + "-again")).contains("restoring revision 2 ");
     }
 
     @Test
@@ -250,13 +252,13 @@ class BackupTest {
                             .build());
             Tool.GARBOARD.output("backup", "now", "--endpoints", server.endpoint());
         }
+        long late;
         try (ServerProcess first = ServerProcess.prepare(KIND, flag())) {
-            assertThat(restore(first.dataDirectory(), "--bump-revision=auto").err())
-                    .contains("CORRUPT alarm");
+            assertThat(restore(first.dataDirectory()).err()).contains("CORRUPT alarm");
             first.start();
             try (EtcdClient client = first.connect()) {
-                assertThat(put(client, "late", 0)).isEqualTo(2_000_000_001L);
-                awaitSaved(2_000_000_001L);
+                late = put(client, "late", 0);
+                awaitSaved(late);
             }
         }
         assertThat(restore(
@@ -265,10 +267,10 @@ class BackupTest {
                                 "--bump-revision=1000000000",
                                 "--mark-compacted")
                         .err())
-                .contains("warning: the cluster will start at revision 1000000002", "--bump-revision auto");
-        assertThat(restore(directory.resolve("second"), "--to-revision=2", "--bump-revision=auto")
-                        .out())
-                .contains("revision=4000000000");
+                .contains("warning: the cluster will start at revision 1000000002", "without --bump-revision");
+        String second = restore(directory.resolve("second"), "--to-revision=2").out();
+        assertThat(Long.parseLong(second.substring(second.lastIndexOf('=') + 1).strip()))
+                .isGreaterThan(late);
 
         damageFullFiles();
         Path failed = directory.resolve("failed");

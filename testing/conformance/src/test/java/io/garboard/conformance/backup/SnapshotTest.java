@@ -99,7 +99,7 @@ class SnapshotTest {
                     .isEqualTo(statusWithoutKeys(Tool.ETCDUTL, file, output));
         }
         try (ServerProcess target = ServerProcess.prepare(to)) {
-            restore(target, file);
+            restore(target, file, "--bump-revision=0");
             target.start();
             try (EtcdClient client = target.connect()) {
                 for (int i = 0; i < hashes.size(); i++) {
@@ -258,6 +258,7 @@ class SnapshotTest {
                 "snapshot",
                 "restore",
                 source.dataDirectory().toString(),
+                "--bump-revision=0",
                 "--data-dir",
                 target.dataDirectory().toString()
             };

@@ -89,7 +89,7 @@ class SelfManagedTest extends SelfManagedMembers {
                     .isEqualTo("hunter2\n");
         }
         assertThat(new Etcdctl(first.endpoint()).run("get", SECRET + "b").err()).contains("user name is empty");
-        assertThat(ctl(first, "get -w fields x").out()).containsPattern("\"Revision\" : 2\\d{9}\n");
+        assertThat(ctl(first, "get -w fields x").out()).containsPattern("\"Revision\" : \\d{13,}\n");
         assertThat(ctl(first, "get --rev=2 x").err()).contains("compacted");
     }
 

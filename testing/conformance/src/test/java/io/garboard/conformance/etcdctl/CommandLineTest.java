@@ -63,7 +63,7 @@ class CommandLineTest {
             Value status = json("snapshot status saved.db");
             Value range = parse(etcdctl("-w json get a z"));
             assertThat(at(status, "totalKey")).isEqualTo(at(range, "count"));
-            assertThat(at(json("--data-dir data snapshot restore saved.db"), "revision"))
+            assertThat(at(json("--data-dir data snapshot restore saved.db --bump-revision 0"), "revision"))
                     .isEqualTo(at(range, "header", "revision"));
             Value theirs = parse(run(Tool.ETCDUTL.command(), "-w json snapshot status saved.db"));
             assertThat(at(theirs, "totalKey")).isIn(at(status, "totalRows"), at(status, "totalKey"));
@@ -87,7 +87,7 @@ class CommandLineTest {
         assertThat(error("snapshot status changed.db")).contains("hash mismatch");
         assertThat(json("snapshot status copied.db")).isEqualTo(json("snapshot status saved.db"));
         assertThat(error("snapshot export copied.db plain.db")).contains("restore it with that flag first");
-        json("snapshot restore --skip-hash-check copied.db --data-dir data");
+        json("snapshot restore --skip-hash-check copied.db --data-dir data --bump-revision 0");
         assertThat(at(json("snapshot export data plain.db"), "revision").getNumberValue())
                 .isEqualTo(2);
     }

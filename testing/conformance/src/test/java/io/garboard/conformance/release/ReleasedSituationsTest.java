@@ -122,7 +122,7 @@ class ReleasedSituationsTest {
                 List.of("snapshot", "restore", directory.resolve("saved.db").toString()))) {
             try (ServerProcess server = ServerProcess.prepare(ServerKind.GARBOARD_LMDB, flags)) {
                 List<String> command = new ArrayList<>(restore);
-                command.add("--data-dir=" + server.dataDirectory());
+                command.addAll(List.of("--bump-revision=0", "--data-dir=" + server.dataDirectory()));
                 Tool.GARBOARD.output(command.toArray(String[]::new));
                 server.start();
                 assertServesWhatTheReleaseDid(server);

@@ -1,0 +1,48 @@
+package io.garboard.core.member;
+
+import io.garboard.core.command.BumpRevision;
+import io.garboard.core.command.Command;
+import io.garboard.core.member.state.Proposals;
+import io.garboard.core.mvcc.RevisionBumps;
+import io.garboard.core.service.RequestContext;
+import io.garboard.core.service.Responses;
+import io.garboard.etcd.rpc.ResponseHeader;
+import io.garboard.spi.storage.StorageException;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Bumps the revision of a cluster that several machines have restored, each at another time. Thread-safe.
+ *
+ * @param wallClock milliseconds since the epoch; null if this member must keep its revision
+ */
+record RestoreBump(
+        RevisionBumps bumps, Proposals proposals, @Nullable LongSupplier wallClock) {
+
+    /** Proposes the bump if it is due, and completes the future once it is applied. Call after a read index. */
+    void await(CompletableFuture<Void> done) {
+        try {
+            if (wallClock == null || !bumps.isDue()) {
+                done.complete(null);
+                return;
+            }
+        } catch (StorageException e) {
+            done.completeExceptionally(e);
+            return;
+        }
+        long revision = RevisionBumps.after(bumps.store().currentRevision(), wallClock.getAsLong());
+        Command command = Command.newBuilder()
+                .setBumpRevision(BumpRevision.newBuilder().setRevision(revision))
+                .build();
+        var unused = Responses.<ResponseHeader>ask(
+                        callback -> proposals.proposeAnonymously(RequestContext.INTERNAL, command, callback))
+                .whenComplete((header, failure) -> {
+                    if (failure == null) {
+                        done.complete(null);
+                    } else {
+                        done.completeExceptionally(failure);
+                    }
+                });
+    }
+}
