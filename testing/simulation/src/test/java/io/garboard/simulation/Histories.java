@@ -44,6 +44,10 @@ final class Histories {
         unusedByHand = clusters;
     }
 
+    boolean isSplitByHand() {
+        return isSplitByHand;
+    }
+
     /** The operator has stopped all other machines and forces a new cluster, so exactly one more may appear. */
     void forcedByOperator() {
         unusedByHand = 1;

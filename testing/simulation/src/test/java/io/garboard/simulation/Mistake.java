@@ -172,10 +172,7 @@ enum Mistake {
             world.owed.addAll(world.histories.keys(world.kept));
             world.owesLaterWrites = false;
             world.histories.splitByHand(3);
-            Path snapshot = world.admin.saveSnapshot(world.setups.stream()
-                    .filter(setup -> setup.life().member.membership().status().isLeader())
-                    .findFirst()
-                    .orElseThrow());
+            Path snapshot = world.admin.saveSnapshot(leader(world));
             for (Setup setup : world.setups) {
                 world.admin.restoreSnapshot(setup, snapshot, List.of());
             }
@@ -185,6 +182,33 @@ enum Mistake {
             require(
                     serving.size() <= 1 || new Terminal(world).reportsSplit(),
                     "status with every endpoint does not report the split");
+        }
+    },
+
+    /** The clients have seen the first restored cluster, which begins with the same revision as the second. */
+    SNAPSHOT_RESTORED_TWICE(1, 3, PLAIN, SELF_MANAGED, KUBEADM) {
+        @Override
+        void make(OperatorSimulation world) throws IOException {
+            Setup leader = leader(world);
+            owesUpTo(world, revision(leader));
+            Path snapshot = world.admin.saveSnapshot(leader);
+            world.runFor(20 * SECOND);
+            restoreEverywhere(world, snapshot);
+            world.caches.verify();
+            restoreEverywhere(world, snapshot);
+        }
+    },
+
+    /** Without backups, the writes that it has missed are lost. */
+    ONLY_A_LAGGING_MEMBER_SURVIVES(3, 3, PLAIN) {
+        @Override
+        void make(OperatorSimulation world) {
+            Setup survivor = world.any();
+            owesUpTo(world, revision(survivor));
+            world.admin.switchOff(survivor);
+            world.runFor(30 * SECOND);
+            world.except(survivor).forEach(world::lose);
+            world.admin.switchOn(survivor);
         }
     },
 
@@ -216,6 +240,7 @@ enum Mistake {
             first.existing = false;
             first.forcesNewCluster = false;
             world.histories.splitByHand(1);
+            world.caches.excuse();
             world.admin.switchOn(first);
             world.runFor(30 * SECOND);
             world.kept = world.histories.of(first.life());
@@ -388,6 +413,17 @@ enum Mistake {
         }
     },
 
+    /** The data is disposable, as events are, so a setting lets the cluster start over. */
+    ALL_WALS_OF_DISPOSABLE_DATA_LOST(1, 3, SELF_MANAGED) {
+        @Override
+        void make(OperatorSimulation world) throws IOException {
+            ALL_WALS_AND_BACKUPS_LOST.make(world);
+            world.acceptsLoss = true;
+            String setting = "{id: disposable-" + newId(world) + ", member: " + world.any().machine.name + "}";
+            world.setups.forEach(setup -> setup.set("continue-from", setting));
+        }
+    },
+
     /** One power cut damages every backend. A WAL that begins with the first entry still has every write. */
     ALL_BACKENDS_DAMAGED(1, 3, PLAIN, SELF_MANAGED, KUBEADM) {
         @Override
@@ -436,6 +472,7 @@ enum Mistake {
             world.admin.empty(first);
             first.setList(Setup.list(List.of(first)));
             first.existing = false;
+            world.caches.excuse();
             world.discarded.addAll(world.owed);
             world.owed.clear();
             world.owesLaterWrites = false;
@@ -489,6 +526,20 @@ enum Mistake {
         }
     },
 
+    /** Its WAL is behind its backend, so it gets a higher revision than the restored cluster had. */
+    LIVE_COPY_RETURNS_AFTER_A_RESTORE(1, 1, SELF_MANAGED) {
+        @Override
+        void make(OperatorSimulation world) throws IOException {
+            DiskImage early = DiskImage.of(world.any());
+            world.runFor(20 * SECOND);
+            DiskImage copy = early.withBackendOf(DiskImage.of(world.any()));
+            ALL_DISKS_LOST.make(world);
+            awaitRestored(world);
+            owesOnlyBackups(world);
+            world.admin.putBack(world.any(), copy);
+        }
+    },
+
     OLD_DISK_STARTS_BEFORE_THE_RESTORED_CLUSTER(3, 3, SELF_MANAGED) {
         @Override
         void make(OperatorSimulation world) {
@@ -538,8 +589,11 @@ enum Mistake {
             long revision = revision(only);
             world.runFor(10 * SECOND);
             owesUpTo(world, revision);
+            DiskImage copy = early.withBackendOf(DiskImage.of(only));
+            world.runFor(20 * SECOND);
             world.histories.rolledBack(world.kept, revision);
-            world.admin.putBack(only, early.withBackendOf(DiskImage.of(only)));
+            world.admin.putBack(only, copy);
+            world.beforeBump(only);
         }
     },
 
@@ -752,6 +806,23 @@ enum Mistake {
         return "{id: " + newId(world) + "}";
     }
 
+    private static Setup leader(OperatorSimulation world) {
+        return world.setups.stream()
+                .filter(setup -> setup.life().member.membership().status().isLeader())
+                .findFirst()
+                .orElseThrow();
+    }
+
+    /** The machines restore one after the other, so their clocks differ. */
+    private static void restoreEverywhere(OperatorSimulation world, Path snapshot) throws IOException {
+        world.setups.forEach(world.admin::switchOff);
+        for (Setup setup : world.setups) {
+            world.runFor(SECOND);
+            world.admin.restoreSnapshot(setup, snapshot, restoreFlags(setup, Setup.list(world.setups)));
+        }
+        awaitRestored(world);
+    }
+
     private static long revision(Setup setup) {
         return setup.life().member.header().getRevision();
     }
@@ -765,6 +836,9 @@ enum Mistake {
         owesUpTo(world, revision);
         world.histories.rolledBack(world.kept, revision);
         world.admin.putBack(only, image);
+        if (world.bucket == null) {
+            world.caches.excuse();
+        }
     }
 
     private static void cutOff(OperatorSimulation world, Setup setup) {

@@ -54,6 +54,7 @@ final class OperatorSimulation extends ManagedWorld {
 
     final Histories histories = new Histories(this);
     final Admin admin = new Admin(this);
+    final Caches caches = new Caches(this);
 
     /** The cluster that the operator wants to keep, if there are several; null if any will do. */
     Histories.Id kept;
@@ -82,6 +83,9 @@ final class OperatorSimulation extends ManagedWorld {
 
     /** Unless negative, there is one machine. It crashes once, after so many disk operations of a restore's step. */
     int restoreCrashesAfter = -1;
+
+    /** Unless negative, a start that must bump the revision crashes once, after so many disk operations. */
+    int bumpCrashesAfter = -1;
 
     /** Whether the machines begin with etcd's data. */
     boolean imports;
@@ -321,6 +325,7 @@ final class OperatorSimulation extends ManagedWorld {
             setups.forEach(one -> except(one).forEach(other -> cuts.add(link(one.machine, other.machine))));
         }
         write();
+        caches.start();
         runFor(SECOND);
         if (imports) {
             changeImages();
@@ -380,6 +385,14 @@ final class OperatorSimulation extends ManagedWorld {
         }
     }
 
+    void beforeBump(Setup setup) {
+        if (bumpCrashesAfter >= 0) {
+            crashesInSteps = false;
+            counts.remove("crashes in startup");
+            setup.machine.disk.crashAfter(bumpCrashesAfter);
+        }
+    }
+
     void started(Setup setup, ClusterSettings settings) {
         trace.add(setup.machine.number + 1, "runs", Long.toHexString(setup.machine.identity.memberId()));
         if (settings.forceNew()) {
@@ -428,6 +441,7 @@ final class OperatorSimulation extends ManagedWorld {
             owed.addAll(histories.keys(kept));
         }
         setups.forEach(this::verify);
+        caches.verify();
         discarded.clear();
         acknowledged = Set.of();
         replacingStep = null;

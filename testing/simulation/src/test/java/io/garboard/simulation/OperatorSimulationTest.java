@@ -120,6 +120,48 @@ class OperatorSimulationTest {
     }
 
     @Test
+    void aForcedClusterLeavesNoCacheBehind() {
+        check(Mistake.ONLY_A_LAGGING_MEMBER_SURVIVES, Kind.PLAIN, 1);
+    }
+
+    @Test
+    void aWalThatLostItsEndLeavesNoCacheBehind() {
+        check(Mistake.LIVE_COPY_PUT_BACK, Kind.PLAIN, 1);
+    }
+
+    @Test
+    void aSecondRestoreLeavesNoCacheBehind() {
+        check(Mistake.SNAPSHOT_RESTORED_TWICE, Kind.PLAIN, 4);
+    }
+
+    @Test
+    void startingOverLeavesNoCacheBehind() {
+        check(Mistake.ALL_WALS_OF_DISPOSABLE_DATA_LOST, Kind.SELF_MANAGED, 1);
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"ONLY_A_LAGGING_MEMBER_SURVIVES", "LIVE_COPY_PUT_BACK"})
+    void aBumpSurvivesACrashAfterAnyDiskOperation(Mistake mistake) {
+        int operations = 0;
+        while (crashesInBump(mistake, operations)) {
+            operations += Boolean.getBoolean("thorough") ? 1 : 1 + operations / 10;
+        }
+        assertThat(operations).isGreaterThan(20);
+    }
+
+    private static boolean crashesInBump(Mistake mistake, int operations) {
+        OperatorSimulation simulation = new OperatorSimulation(1, null, Kind.PLAIN);
+        simulation.bumpCrashesAfter = operations;
+        simulation.run(mistake);
+        return simulation.counts.containsKey("crashes in startup");
+    }
+
+    @Test
+    void aBumpRevivesNoReplacedData() {
+        check(Mistake.LIVE_COPY_RETURNS_AFTER_A_RESTORE, Kind.SELF_MANAGED, 1);
+    }
+
+    @Test
     void aForgottenForceFlagSplitsNoCluster() {
         check(Mistake.FORCE_FLAG_LEFT_BEHIND, Kind.PLAIN, 1);
     }
@@ -192,7 +234,7 @@ class OperatorSimulationTest {
 
     /** In these seeds, one of two plain members restarts with another CA, so neither has a quorum. */
     @ParameterizedTest
-    @ValueSource(longs = {4, 9})
+    @ValueSource(longs = {3, 4})
     void aWrongCaIsNoReasonToForceANewCluster(long seed) {
         OperatorSimulation simulation = new OperatorSimulation(seed, null, Kind.PLAIN);
         simulation.run(Mistake.WRONG_CA);
@@ -205,7 +247,7 @@ class OperatorSimulationTest {
     /** The first mistake leaves a member whose flags name only itself. */
     @Test
     void aClusterThatBootstrapsBehindAWrongCaIsFoundAndStopped() {
-        OperatorSimulation simulation = new OperatorSimulation(18, null, Kind.PLAIN);
+        OperatorSimulation simulation = new OperatorSimulation(8, null, Kind.PLAIN);
         simulation.run(Mistake.ONLY_DISK_ROLLED_BACK, Mistake.WRONG_CA);
 
         assertThat(simulation.counts).containsKey("bootstraps behind a wrong CA");
@@ -213,7 +255,7 @@ class OperatorSimulationTest {
 
     @Test
     void theOnlyPeerOfASecondClusterContinuesByForce() {
-        OperatorSimulation simulation = new OperatorSimulation(14, null, Kind.PLAIN);
+        OperatorSimulation simulation = new OperatorSimulation(16, null, Kind.PLAIN);
         simulation.run(Mistake.ONLY_DISK_ROLLED_BACK, Mistake.WRONG_CA);
 
         assertThat(simulation.counts).containsKeys("bootstraps behind a wrong CA", "followed: FORCE_NEW_CLUSTER");

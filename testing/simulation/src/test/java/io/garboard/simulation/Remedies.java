@@ -104,6 +104,7 @@ record Remedies(OperatorSimulation world, Terminal terminal) {
         world.histories.forcedByOperator();
         survivor.forcesNewCluster = true;
         world.admin.restart(survivor);
+        world.beforeBump(survivor);
         return true;
     }
 

@@ -227,7 +227,12 @@ final class StatusOperator {
                             world.replaceBucket();
                             world.admin.restart(at);
                         });
-            case NO_BACKUP -> remedies.isMajorityLost() && did(() -> world.setups.forEach(world.admin::empty));
+            case NO_BACKUP ->
+                remedies.isMajorityLost()
+                        && did(() -> {
+                            world.caches.excuse();
+                            world.setups.forEach(world.admin::empty);
+                        });
             case LIST_AND_RESTORE ->
                 remedies.isMajorityLost() && remedies.listAll() && remedies.set(text, world.setups);
             case SAME_LIST, LIST_OR_STOP -> remedies.listAll();
