@@ -9,6 +9,7 @@ import io.garboard.conformance.harness.ClusterProcesses;
 import io.garboard.conformance.harness.EncryptionFiles;
 import io.garboard.conformance.harness.Etcdctl;
 import io.garboard.conformance.harness.Release;
+import io.garboard.conformance.harness.Restores;
 import io.garboard.conformance.harness.ServerKind;
 import io.garboard.conformance.harness.ServerProcess;
 import io.garboard.conformance.harness.Tool;
@@ -21,6 +22,8 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A cluster of the last release upgrades member by member. */
 @Tag("conformance")
@@ -38,6 +41,63 @@ class UpgradeTest {
                 .map(line -> line.substring(line.lastIndexOf(' ') + 1))
                 .distinct()
                 .collect(Collectors.joining(" "));
+    }
+
+    /** A member of the last release neither knows how to bump nor may miss a bump, also if it is new. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aRecoveredClusterRollsBack(boolean isForced) throws Exception {
+        Path jar = Release.latest().serverJar();
+        try (ClusterProcesses cluster = ClusterProcesses.launch(ServerKind.GARBOARD_LMDB, 2)) {
+            ServerProcess first = cluster.member(1);
+            Etcdctl etcdctl = new Etcdctl(first.endpoint());
+            etcdctl.insist("put", "before", "v");
+            if (isForced) {
+                cluster.members().forEach(ServerProcess::kill);
+            } else {
+                String snapshot = directory.resolve("saved.db").toString();
+                etcdctl.insist("snapshot", "save", snapshot);
+                Restores.replaceData(cluster.members(), "snapshot", "restore", snapshot);
+                cluster.member(2).startWithoutWaiting();
+            }
+            String flag = "--force-new-cluster=" + isForced;
+            first.startWithoutWaiting(flag);
+            first.awaitReady();
+            etcdctl.insist("put", "after", "v");
+            String state = state(first);
+            assertThat(state).containsPattern("\"Revision\" : \\d{13}");
+
+            first.kill();
+            first.startWithoutWaiting(flag);
+            first.awaitReady();
+            assertThat(state(first)).as("after a restart").isEqualTo(state);
+
+            for (ServerProcess member : cluster.running()) {
+                member.stop();
+                member.release(jar);
+                member.start();
+            }
+            ServerProcess added = cluster.newcomer(ServerKind.GARBOARD_LMDB, cluster.running());
+            Await.until(
+                    PATIENCE,
+                    cluster::logTails,
+                    () -> etcdctl.run("member", "add", added.name(), "--peer-urls=" + added.peerUrl())
+                                    .exitCode()
+                            == 0);
+            added.release(jar);
+            added.start();
+            for (ServerProcess member : cluster.running()) {
+                assertThat(state(member)).as(member.name()).isEqualTo(state);
+            }
+        }
+    }
+
+    /** The keys, the revision and the hash. */
+    private static String state(ServerProcess member) throws Exception {
+        Etcdctl etcdctl = new Etcdctl(member.endpoint());
+        String keys = etcdctl.insist("get", "", "--from-key", "-w", "fields").out();
+        return keys.replaceAll("\"(ClusterID|MemberID|RaftTerm)\".*", "")
+                + etcdctl.insist("endpoint", "hashkv").out().split(", ", -1)[1];
     }
 
     @Test
