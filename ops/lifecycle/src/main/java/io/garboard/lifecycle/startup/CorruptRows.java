@@ -55,6 +55,8 @@ final class CorruptRows {
             // Keeps a copy of the WAL, which may still have the writes of the dropped rows.
             if (state.hasWal()) {
                 var unused = new Swap(dir).copyWal(false);
+                // Keys change without an event, so clients must list again.
+                dir.markers().wal().setOutrun(true);
             }
             WalIdentity identity = state.identity();
             if (state.replaceable() && identity != null) {

@@ -264,6 +264,9 @@ class DamagedDiskTest {
                     .contains("--drop-damaged-rows");
             alone.startWithoutWaiting("--drop-damaged-rows");
             alone.awaitReady();
+            assertThat(everything(alone).getHeader().getRevision())
+                    .as("keys have changed without an event, so the revision is bumped")
+                    .isGreaterThan(1_000_000_000);
             put(alone, PUTS);
             alone.stop();
             flipBitsOfValues(alone.dataDirectory().resolve("member").resolve("storage"));
