@@ -54,8 +54,9 @@ public final class Preflight {
 
     static void check(ServerConfig config) throws IOException {
         try {
+            checkSettings(config, StartChecks.Kind.TLS);
             generateFiles(config);
-            checkSettings(config);
+            var unused = new StartChecks(config).run(StartChecks.Kind.TLS);
             checkListeners(config);
         } catch (IOException | IllegalArgumentException e) {
             throw new IOException(e.getMessage() + UNCHANGED, e);
