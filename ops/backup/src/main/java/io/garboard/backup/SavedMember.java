@@ -71,6 +71,13 @@ public record SavedMember(BackupService service, long clusterId, Path newLineage
                 .findFirst();
     }
 
+    /** Names the last backup that was recorded in this member's data, if any. Needs no quorum. */
+    public Optional<String> lastSaved() throws IOException, InterruptedException {
+        return ownTimelines().stream()
+                .reduce((older, newer) -> newer)
+                .map(last -> last.getId() + "." + last.getIndex());
+    }
+
     /**
      * Returns when the member's data was created or restored, so any older backup is of other data. Truncated to
      * seconds, like the times in file names; {@link Instant#MIN} if unknown.

@@ -13,6 +13,7 @@ import com.linecorp.armeria.server.ServerBuilder;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import io.garboard.core.membership.ClusterMemberJson;
 import io.garboard.core.peer.PeerProgress;
+import io.garboard.core.peer.wire.ManagedMember;
 import io.garboard.core.peer.wire.ManagedStatus;
 import io.garboard.proxy.http.HttpResponses;
 import io.garboard.proxy.http.VersionResponse;
@@ -50,13 +51,7 @@ final class PeerServices {
                 .build(new CallService(context, handshake));
         builder.service(PeerProtocol.SNAPSHOT, new SnapshotService(context, handshake));
         builder.service(PeerProtocol.STATUS, (ctx, req) -> status(status.get()));
-        builder.service(
-                PeerProtocol.IMPORT,
-                (ctx, req) -> status(context.handler()
-                        .importStatus()
-                        .setClusterId(context.config().clusterId())
-                        .setMemberId(context.config().memberId())
-                        .build()));
+        builder.service(PeerProtocol.IMPORT, (ctx, req) -> status(shortStatus()));
         builder.service(PeerProtocol.MEMBERS, (ctx, req) -> members(req));
         builder.service(PeerProtocol.VERSION_PATH, (ctx, req) -> version(req));
         builder.serviceUnder("/", (ctx, req) -> notFound());
@@ -69,6 +64,19 @@ final class PeerServices {
                 return delegate.serve(ctx, req);
             });
         }
+    }
+
+    /** Returns the status that every running member has, self-managed or not. */
+    private ManagedStatus shortStatus() {
+        ManagedStatus managed = status.get();
+        return context.handler()
+                .importStatus()
+                .setClusterId(context.config().clusterId())
+                .setMemberId(context.config().memberId())
+                .addWanted(ManagedMember.newBuilder()
+                        .addAllPeerUrls(context.flags().initialCluster()))
+                .addAllWanted(managed == null ? List.of() : managed.getWantedList())
+                .build();
     }
 
     /** Tells the handler if a caller with a trusted certificate treats this server as a member, or asks to join. */

@@ -57,8 +57,8 @@ public final class PeerSurveys implements AutoCloseable {
         return ask(members, request.build());
     }
 
-    /** Queries the members' status on behalf of a member that waits to import etcd's data. Blocks. */
-    public Survey askAboutImport(List<List<String>> members) throws InterruptedException {
+    /** Queries members whether they are self-managed or not, as before an import or a bootstrap. Blocks. */
+    public Survey askAnyMode(List<List<String>> members) throws InterruptedException {
         return ask(members, RequestHeaders.of(HttpMethod.GET, PeerProtocol.IMPORT));
     }
 

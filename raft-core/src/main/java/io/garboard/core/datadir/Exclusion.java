@@ -19,9 +19,14 @@ public enum Exclusion {
                     + " and start it with --force-new-cluster"),
     CLAIMED(
             Name.CLAIMED,
-            "bootstrapped an empty cluster, but a running cluster has its peer URL as a member's, so this node has lost"
-                    + " that cluster's data. To keep this member's own data instead, start it once with"
-                    + " --force-new-cluster");
+            "is a cluster of its own, but another running cluster lists its peer URL, so this node may have lost that"
+                    + " cluster's data. To keep this member's own data instead, stop that cluster, and start this member"
+                    + " once with --force-new-cluster");
+
+    /** How a {@link #CLAIMED} member, whose data may be the only copy, joins the other cluster. */
+    public static final String REJOIN_OTHER =
+            "To join that cluster, remove this member there if it is listed (etcdctl member remove), add it again, move its data and WAL"
+                    + " directories aside, and start it with --initial-cluster-state=existing; writes that only it has are then lost";
 
     private static final Logger LOG = LoggerFactory.getLogger(Exclusion.class);
 
@@ -63,11 +68,12 @@ public enum Exclusion {
     }
 
     public String describe(Path wal, long memberId) {
-        String id = Long.toHexString(memberId);
-        return "an earlier run recorded in " + wal + " that " + reason(memberId)
-                + ". To rejoin, remove it (etcdctl member remove " + (this == CLAIMED ? "ID, on another member" : id)
-                + "), add it again, and start it with empty data and WAL directories and"
-                + " --initial-cluster-state=existing";
+        return "an earlier run recorded in " + wal + " that " + reason(memberId) + ". "
+                + (this == CLAIMED
+                        ? REJOIN_OTHER
+                        : "To rejoin, remove it (etcdctl member remove " + Long.toHexString(memberId)
+                                + "), add it again, and start it with empty data and WAL directories and"
+                                + " --initial-cluster-state=existing");
     }
 
     String fileName(long memberId) {

@@ -136,6 +136,44 @@ public record Markers(DataDir dir) {
         dir.removeAll(Name.REPAIRS);
     }
 
+    /**
+     * Returns the timeline in the backup store that has later writes than this data, or null if none is known. It
+     * counts only beside {@link Flag#SUPERSEDED}, which any release clears when it goes on with this data.
+     */
+    public @Nullable String behind() throws IOException {
+        return dir.has(Name.SUPERSEDED)
+                ? dir.suffixes(Name.BEHIND).stream().findFirst().orElse(null)
+                : null;
+    }
+
+    public void setBehind(@Nullable String timeline) throws IOException {
+        if (timeline == null && behind() != null) {
+            set(Flag.SUPERSEDED, false);
+        }
+        replace(Name.BEHIND, timeline);
+        if (timeline != null) {
+            set(Flag.SUPERSEDED, true);
+        }
+    }
+
+    /** Whether the member has begun to serve without regard to the backups that follow {@code lastSaved}. */
+    public boolean isForkedAt(String lastSaved) throws IOException {
+        return dir.suffixes(Name.FORKED).contains(lastSaved);
+    }
+
+    public void setForkedAt(@Nullable String lastSaved) throws IOException {
+        replace(Name.FORKED, lastSaved);
+    }
+
+    private void replace(Name name, @Nullable String suffix) throws IOException {
+        if (!dir.suffixes(name).equals(suffix == null ? List.of() : List.of(suffix))) {
+            dir.removeAll(name);
+            if (suffix != null) {
+                dir.add(name, suffix);
+            }
+        }
+    }
+
     public void clearMembers() throws IOException {
         dir.remove(Name.MEMBERS);
     }
@@ -188,8 +226,8 @@ public record Markers(DataDir dir) {
         }
 
         /** Records that the member had no keys when it found that another cluster lists its peer URL as a member's. */
-        public void setUnused() throws IOException {
-            set(files(), Name.UNUSED, true);
+        public void setUnused(boolean on) throws IOException {
+            set(files(), Name.UNUSED, on);
         }
 
         /** Returns whether clients may have seen writes that this WAL lacks, and the revision is not bumped yet. */

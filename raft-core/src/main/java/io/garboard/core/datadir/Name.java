@@ -68,6 +68,8 @@ public enum Name {
     IMPORTED_AT(WAL, "imported-at-"),
     OBSOLETE(WAL, "obsolete"),
     SUPERSEDED(WAL, "superseded"),
+    BEHIND(WAL, "behind-"),
+    FORKED(WAL, "forked-"),
     FORMING(WAL, "forming"),
     DECIDED(WAL, "decided-");
 

@@ -303,6 +303,16 @@ public record Swap(DataDir dir) {
         }
     }
 
+    /** Has the next start erase the data, to which no client has ever written. The member must not serve again. */
+    public void abandonUnused() throws IOException {
+        dir.add(Name.INCOMPLETE);
+    }
+
+    /** Makes an erased directory look new, for a member that is not self-managed. */
+    public void forgetIncomplete() throws IOException {
+        dir.remove(Name.INCOMPLETE);
+    }
+
     /** Records that the member has started on its new data, so that a restart no longer erases it. */
     public void started() throws IOException {
         if (dir.has(Name.INCOMPLETE)) {

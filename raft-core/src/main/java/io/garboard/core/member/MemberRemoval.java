@@ -89,9 +89,7 @@ final class MemberRemoval {
         if (!stopping.get()) {
             Exclusion.CLAIMED.record(markers, memberId);
             try {
-                if (unused) {
-                    markers.setUnused();
-                }
+                markers.setUnused(unused);
             } catch (IOException e) {
                 LOG.warn("cannot record that this member has no keys, so it will wait for a decision", e);
             }

@@ -14,6 +14,7 @@ import io.garboard.etcd.rpc.MoveLeaderRequest;
 import io.garboard.etcd.rpc.ResponseHeader;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -31,13 +32,16 @@ public final class MembershipControl {
     private final ClusterMembership cluster;
     private final PeerNetwork network;
     private final PeerAddresses addresses;
+    private final BooleanSupplier hasUsers;
 
     MembershipControl(
             Supplier<ResponseHeader> headers,
             MemberServices services,
             ClusterMembership cluster,
             PeerNetwork network,
-            PeerAddresses addresses) {
+            PeerAddresses addresses,
+            BooleanSupplier hasUsers) {
+        this.hasUsers = hasUsers;
         this.headers = headers;
         this.services = services;
         this.cluster = cluster;
@@ -51,6 +55,11 @@ public final class MembershipControl {
 
     public long revision() {
         return headers.get().getRevision();
+    }
+
+    /** Returns whether no client has ever written a key, a user or a role. */
+    public boolean isUnused() {
+        return revision() <= 1 && !hasUsers.getAsBoolean();
     }
 
     public NodeStatus status() {

@@ -21,6 +21,7 @@ import io.garboard.core.peer.PeerHandler;
 import io.garboard.core.peer.PeerProgress;
 import io.garboard.core.peer.SnapshotHeader;
 import io.garboard.core.peer.SnapshotReceiver;
+import io.garboard.core.peer.Survey;
 import io.garboard.core.peer.wire.EtcdPosition;
 import io.garboard.core.peer.wire.LeaseRenewResponse;
 import io.garboard.core.peer.wire.ManagedStatus;
@@ -41,6 +42,7 @@ import io.garboard.etcd.rpc.StatusRequest;
 import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Handles messages and requests from the other members. Thread-safe. */
@@ -54,6 +56,7 @@ final class PeerRequestHandler implements PeerHandler {
     private final MemberSnapshots snapshots;
     private final HandshakeState handshakeState;
     private final SoloBootstrap soloBootstrap;
+    private final LongSupplier revision;
     private final int knownFormat;
     private final MemberSoftware software;
     private final LongAdder heartbeatSendFailures = new LongAdder();
@@ -68,8 +71,10 @@ final class PeerRequestHandler implements PeerHandler {
             MemberSnapshots snapshots,
             HandshakeState handshakeState,
             SoloBootstrap soloBootstrap,
+            LongSupplier revision,
             int knownFormat,
             MemberSoftware software) {
+        this.revision = revision;
         this.software = software;
         this.knownFormat = knownFormat;
         this.node = node;
@@ -173,9 +178,12 @@ final class PeerRequestHandler implements PeerHandler {
 
     @Override
     public ManagedStatus.Builder importStatus() {
-        ManagedStatus.Builder status = ManagedStatus.newBuilder().setState(ManagedStatus.State.RUNNING);
+        ManagedStatus.Builder status = ManagedStatus.newBuilder()
+                .setState(ManagedStatus.State.RUNNING)
+                .setLeader(node.status().isLeader())
+                .setRevision(revision.getAsLong());
         for (ClusterMember member : cluster.members()) {
-            status.addMembersBuilder().setId(member.id()).setUnstarted(!handshakeState.isStarted(member.id()));
+            status.addMembers(Survey.describe(member).toBuilder().setUnstarted(!handshakeState.isStarted(member.id())));
         }
         LogPosition imported = handshakeState.imported();
         return imported == null

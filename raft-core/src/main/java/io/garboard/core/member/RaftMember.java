@@ -276,6 +276,7 @@ public final class RaftMember implements Member, AutoCloseable {
                 snapshots,
                 handshakeState,
                 soloBootstrap,
+                state.store()::currentRevision,
                 environment.commands().known(),
                 environment.software());
         scrub = new BackendScrub(state.storage(), state.store().hasReadAllRows(), damage -> {
@@ -428,7 +429,13 @@ public final class RaftMember implements Member, AutoCloseable {
     }
 
     public MembershipControl membership() {
-        return new MembershipControl(this::header, services, state.members(), network, addresses);
+        return new MembershipControl(
+                this::header,
+                services,
+                state.members(),
+                network,
+                addresses,
+                () -> state.auth().state().revision() > 1);
     }
 
     public BackupService backup() {

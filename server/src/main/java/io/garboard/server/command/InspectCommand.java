@@ -146,7 +146,7 @@ final class InspectCommand implements Callable<Integer> {
         String next = describe(step, state);
         if (selfManaged && !state.dir().markers().switches().isEmpty()) {
             next = "switches to the restore that the member has stopped for. Without that setting: " + next;
-        } else if (selfManaged && state.dir().has(Name.SUPERSEDED)) {
+        } else if (selfManaged && state.behind() == null && state.dir().has(Name.SUPERSEDED)) {
             next = "does not serve while the backup store shows that a restore has replaced this data. Otherwise: "
                     + next;
         }

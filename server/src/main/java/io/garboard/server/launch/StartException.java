@@ -1,6 +1,7 @@
 package io.garboard.server.launch;
 
 import java.io.Serial;
+import org.jspecify.annotations.Nullable;
 
 /** The server cannot start. The message is a sentence for the operator. */
 public final class StartException extends Exception {
@@ -19,7 +20,7 @@ public final class StartException extends Exception {
         this(message, cause, ExitCode.START_FAILED);
     }
 
-    public StartException(String message, Throwable cause, int exitCode) {
+    public StartException(String message, @Nullable Throwable cause, int exitCode) {
         super(message, cause);
         this.exitCode = exitCode;
     }

@@ -7,6 +7,7 @@ import io.garboard.core.membership.ClusterIdentity;
 import io.garboard.core.peer.PeerDirectory;
 import io.garboard.core.peer.PeerDirectory.RemoteCluster;
 import io.garboard.core.wal.WalIdentity;
+import io.garboard.lifecycle.selfmanaged.Backups;
 import io.garboard.lifecycle.startup.Bootstrap;
 import io.garboard.lifecycle.startup.Mode;
 import io.garboard.lifecycle.startup.Startup;
@@ -33,19 +34,26 @@ public final class ClusterBootstrap implements Bootstrap.InitialFlags {
 
     public static Bootstrap.Result of(ServerConfig config, Startup.Plan plan, DataDir dir, PeerDirectory directory)
             throws IOException {
-        boolean bootstraps = config.selfManaged() == null
-                ? plan.identity() == null && !config.initialCluster().existing()
-                : !plan.settings().initialMembers().isEmpty();
-        if (bootstraps) {
+        if (bootstraps(config, plan)) {
             OpenPorts.refuse(config.proxy());
         }
         return Bootstrap.run(plan, config.selfManaged() == null ? new ClusterBootstrap(config) : null, dir, directory);
     }
 
-    public static Mode.Plain plainMode(ServerConfig config) {
+    static boolean bootstraps(ServerConfig config, Startup.Plan plan) {
+        return config.selfManaged() == null
+                ? plan.identity() == null && !config.initialCluster().existing()
+                : !plan.settings().initialMembers().isEmpty();
+    }
+
+    public static Mode.Plain plainMode(ServerConfig config, Backups backups) {
         PeerTlsConfig tls = config.proxy().peerTls();
         return new Mode.Plain(
-                advertisedUrls(config), config.initialCluster().members(), tls != null && tls.trustsCallers());
+                advertisedUrls(config),
+                config.initialCluster().members(),
+                new ClusterBootstrap(config),
+                tls != null && tls.trustsCallers(),
+                backups);
     }
 
     /** Returns {@code --initial-advertise-peer-urls}, or an empty list for its default, which is no real address. */

@@ -8,6 +8,7 @@ import io.garboard.core.node.FaultHandler;
 import io.garboard.core.service.KubernetesPrefixes;
 import io.garboard.encryption.config.EncryptionConfig;
 import io.garboard.lifecycle.health.RecoveryCheck;
+import io.garboard.lifecycle.restore.StoreBackups;
 import io.garboard.proxy.ProxyServer;
 import io.garboard.proxy.WarmUp;
 import io.garboard.proxy.metrics.MetricsRegistry;
@@ -114,8 +115,9 @@ public final class MemberAssembly implements ServerAssembly {
         NextStartCheck nextStart = new NextStartCheck(arguments, config, encryptionConfig, backup.config());
 
         SelfManagedFlags flags = config.selfManaged();
-        SelfManagement managed = flags == null ? null : new SelfManagement(starter, flags, backup, removal);
-        MemberStarter.Started started = starter.start(managed, removal);
+        StoreBackups backups = starter.host().backups(backup);
+        SelfManagement managed = flags == null ? null : new SelfManagement(starter, flags, backups, removal);
+        MemberStarter.Started started = starter.start(managed, backups, removal);
         RaftMember member = started.member();
         MetricsRegistry metrics = started.metrics();
         ProxyServer proxy = null;
@@ -148,6 +150,8 @@ public final class MemberAssembly implements ServerAssembly {
             proxy.startMetrics();
             if (managed != null) {
                 managed.awaitServing();
+            } else {
+                starter.awaitServing(started.next());
             }
             awaitReady(member);
             PermissionRepair.run(member.auth());

@@ -11,6 +11,8 @@ import io.garboard.core.member.state.RemovalListener;
 import io.garboard.core.node.FaultHandler;
 import io.garboard.core.peer.wire.ManagedStatus;
 import io.garboard.core.service.MemberSoftware;
+import io.garboard.lifecycle.restore.StoreBackups;
+import io.garboard.lifecycle.selfmanaged.Waiting;
 import io.garboard.lifecycle.startup.Bootstrap;
 import io.garboard.lifecycle.startup.Need;
 import io.garboard.lifecycle.startup.Startup;
@@ -18,6 +20,7 @@ import io.garboard.proxy.WarmUp;
 import io.garboard.proxy.metrics.Durations.Kind;
 import io.garboard.proxy.metrics.MetricsRegistry;
 import io.garboard.proxy.peer.HttpPeerNetwork;
+import io.garboard.proxy.peer.PeerSurveys;
 import io.garboard.proxy.peer.PeerUrlFlags;
 import io.garboard.proxy.peer.RemoteMembers;
 import io.garboard.server.config.FeatureGates.Gate;
@@ -30,6 +33,7 @@ import io.garboard.spi.storage.StateMachineStorageProvider;
 import io.garboard.spi.storage.StorageException;
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -43,19 +47,20 @@ record MemberStarter(
         WarmUp warmUp,
         FaultHandler faults) {
 
-    record Started(RaftMember member, MetricsRegistry metrics, StateMachineStorageProvider backend) {}
+    record Started(RaftMember member, MetricsRegistry metrics, StateMachineStorageProvider backend, Need next) {}
 
     /** Meets the lifecycle's needs until the member runs. {@code managed} is null without {@code --self-managed}. */
-    Started start(@Nullable SelfManagement managed, RemovalListener removal)
+    Started start(@Nullable SelfManagement managed, StoreBackups backups, RemovalListener removal)
             throws StartException, InterruptedException {
         try {
-            Need need = host.start(managed == null ? ClusterBootstrap.plainMode(config) : managed.mode());
+            Need need = host.start(managed == null ? ClusterBootstrap.plainMode(config, backups) : managed.mode());
             while (true) {
-                Need.Open open = (Need.Open) (managed == null ? need : managed.await(need));
+                Need.Open open = (Need.Open) await(need, managed);
                 try {
                     return complete(
                             open,
                             managed,
+                            backups,
                             managed == null
                                     ? start(open.plan(), () -> null, removal)
                                     : start(open.plan(), managed::status, managed::removed));
@@ -71,14 +76,30 @@ record MemberStarter(
         }
     }
 
-    private Started complete(Need.Open open, @Nullable SelfManagement managed, Started started)
-            throws IOException, InterruptedException {
+    /** Serves probes and peers for as long as the member must wait, and returns the next need. */
+    private Need await(Need need, @Nullable SelfManagement managed) throws IOException, InterruptedException {
+        if (!(need instanceof Need.Listen)) {
+            return need;
+        }
+        warmUp.await();
+        MetricsRegistry metrics = new MetricsRegistry();
+        if (managed != null) {
+            managed.register(metrics);
+        }
+        copies.register(metrics);
+        host.health().register(metrics);
+        Supplier<String> readiness = () -> Optional.ofNullable(host.lifecycle().waiting())
+                .map(Waiting::text)
+                .orElse("starting");
+        return host.health().waitingServer().runWithProbes(readiness, metrics, () -> need);
+    }
+
+    private Started complete(Need.Open open, @Nullable SelfManagement managed, StoreBackups backups, Started started)
+            throws IOException {
         RaftMember member = started.member();
         Need need;
         try {
-            if (managed != null) {
-                managed.onMemberStarted(member);
-            }
+            backups.onMemberStarted(BackupWiring.saved(member, data), member.unbumpedRevision());
             need = open.then().with(member.membership(), member.mayHaveLostDisk());
         } catch (IOException e) {
             closeAfter(e, member);
@@ -86,13 +107,28 @@ record MemberStarter(
         }
         if (managed != null) {
             managed.supervise(started.metrics(), need);
-            return started;
         }
-        while (need instanceof Need.Pause pause) {
-            TimeUnit.NANOSECONDS.sleep(pause.nanos());
-            need = pause.then().get();
+        return new Started(member, started.metrics(), started.backend(), need);
+    }
+
+    /** Meets the needs of a running member that is not self-managed, until it may serve. */
+    void awaitServing(Need first) throws StartException, InterruptedException {
+        try {
+            for (Need need = first; !(need instanceof Need.Serve); ) {
+                if (need instanceof Need.AskPeers ask) {
+                    try (PeerSurveys surveys = new PeerSurveys(config.proxy().peerTls())) {
+                        need = ask.then().with(surveys.askAnyMode(ask.targets()));
+                    }
+                } else if (need instanceof Need.Pause pause) {
+                    TimeUnit.NANOSECONDS.sleep(pause.nanos());
+                    need = pause.then().get();
+                } else {
+                    throw new StartException(((Need.Restart) need).reason(), null, ExitCode.RESTART);
+                }
+            }
+        } catch (IOException e) {
+            throw failure(e);
         }
-        return started;
     }
 
     private static StartException failure(Exception cause) {
@@ -149,7 +185,7 @@ record MemberStarter(
                             metrics.durations().observer(Kind.BACKEND_COMMIT),
                             metrics.durations().operations()),
                     faults);
-            return new Started(member, metrics, backend);
+            return new Started(member, metrics, backend, new Need.End());
         } catch (StorageException | IOException | IllegalArgumentException e) {
             network.close();
             throw failure(e);
@@ -173,7 +209,9 @@ record MemberStarter(
     }
 
     private Bootstrap.Result bootstrap(Startup.Plan plan) throws IOException {
-        config.proxy().generateCertificates();
+        if (ClusterBootstrap.bootstraps(config, plan)) {
+            host.checkBootstrap();
+        }
         return ClusterBootstrap.of(
                 config, plan, data.dir(), new RemoteMembers(config.proxy().peerTls()));
     }

@@ -1,6 +1,5 @@
 package io.garboard.server.wiring;
 
-import io.garboard.core.member.RaftMember;
 import io.garboard.core.member.state.RemovalListener;
 import io.garboard.core.peer.Survey;
 import io.garboard.core.peer.wire.ManagedStatus;
@@ -54,33 +53,19 @@ final class SelfManagement implements AutoCloseable {
     private @Nullable PeerSurveys surveys;
 
     /** @param restart ends the process so that its supervisor starts it again */
-    SelfManagement(MemberStarter starter, SelfManagedFlags flags, BackupWiring backup, RemovalListener restart) {
+    SelfManagement(MemberStarter starter, SelfManagedFlags flags, StoreBackups backups, RemovalListener restart) {
         this.starter = starter;
         this.config = starter.config();
         this.flags = flags;
         this.restart = restart;
         this.departure = new Departure(flags);
         this.lifecycle = starter.host().lifecycle();
-        this.backups = starter.host().backups(backup);
+        this.backups = backups;
         starter.host().health().add(this::check);
     }
 
     Mode mode() {
         return new Mode.SelfManaged(departure, departure::running, departure::isExpected, backups, this::restart);
-    }
-
-    /** Serves probes and peers for as long as the member must wait, and returns the next need. */
-    Need await(Need need) throws IOException, InterruptedException {
-        if (!(need instanceof Need.Listen)) {
-            return need;
-        }
-        starter.warmUp().await();
-        config.proxy().generateCertificates();
-        MetricsRegistry metrics = new MetricsRegistry();
-        register(metrics);
-        starter.copies().register(metrics);
-        starter.host().health().register(metrics);
-        return starter.host().health().waitingServer().runWithProbes(this::readiness, metrics, () -> need);
     }
 
     /** Returns the client that queries the other members. Created lazily, since a single member never needs it. */
@@ -89,10 +74,6 @@ final class SelfManagement implements AutoCloseable {
             surveys = new PeerSurveys(config.proxy().peerTls());
         }
         return surveys;
-    }
-
-    void onMemberStarted(RaftMember member) throws IOException {
-        backups.onMemberStarted(BackupWiring.saved(member, starter.data()), member.unbumpedRevision());
     }
 
     /** Meets the running member's needs on a thread of their own. */
@@ -126,8 +107,13 @@ final class SelfManagement implements AutoCloseable {
         } else if (need instanceof Need.AskPeers ask) {
             Survey survey = ask.targets().isEmpty()
                     ? Survey.NONE
-                    : surveys()
-                            .ask(ask.targets(), Objects.requireNonNull(status()).getClusterId(), List.of());
+                    : ask.anyMode()
+                            ? surveys().askAnyMode(ask.targets())
+                            : surveys()
+                                    .ask(
+                                            ask.targets(),
+                                            Objects.requireNonNull(status()).getClusterId(),
+                                            List.of());
             return closed.getCount() > 0 ? ask.then().with(survey) : new Need.End();
         }
         Need.Pause pause = (Need.Pause) need;
@@ -191,7 +177,7 @@ final class SelfManagement implements AutoCloseable {
         }
     }
 
-    private void register(MetricsRegistry metrics) {
+    void register(MetricsRegistry metrics) {
         Gauge.builder("garboard_self_managed_leave_file_members", departure::announcedSize)
                 .description("Members that --leave-file names; 0 without a valid file.")
                 .register(metrics.meters());

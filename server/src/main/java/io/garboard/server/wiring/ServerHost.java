@@ -81,6 +81,11 @@ final class ServerHost implements Startup.Host, StoreBackups.Host {
         return new StoreBackups(dir, backup.store(), backup.changesEvery(), this, environment);
     }
 
+    /** Refuses what must not stop a restart, a join or a restore, since those may be unattended. */
+    void checkBootstrap() throws IOException {
+        checks.backup().refuseAmbiguity();
+    }
+
     /** Continues the lifecycle where {@link #prepare} has left it. */
     Need start(Mode mode) throws IOException {
         return Objects.requireNonNull(configure).then().with(mode);
@@ -137,9 +142,6 @@ final class ServerHost implements Startup.Host, StoreBackups.Host {
             } else {
                 warmUp.await();
                 checks.runAllBut();
-            }
-            if (!state.hasWal()) {
-                checks.backup().refuseAmbiguity();
             }
             return checks;
         } catch (IOException | IllegalArgumentException e) {

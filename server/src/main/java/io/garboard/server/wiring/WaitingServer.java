@@ -5,7 +5,6 @@ import io.garboard.console.ConsoleService;
 import io.garboard.console.overview.Overviews;
 import io.garboard.console.wire.OverviewRequest;
 import io.garboard.console.wire.OverviewResponse;
-import io.garboard.core.peer.wire.ManagedStatus;
 import io.garboard.core.service.Caller;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.wal.WalIdentity;
@@ -72,8 +71,8 @@ final class WaitingServer implements AutoCloseable {
             while (need instanceof Need.AskPeers ask) {
                 need = ask.then()
                         .with(
-                                waiter.status().getState() == ManagedStatus.State.ETCD
-                                        ? surveys.askAboutImport(ask.targets())
+                                ask.anyMode()
+                                        ? surveys.askAnyMode(ask.targets())
                                         : surveys.ask(ask.targets(), 0, waiter.joinRequest()));
                 if (need instanceof Need.Pause pause) {
                     TimeUnit.NANOSECONDS.sleep(pause.nanos());

@@ -14,6 +14,7 @@ import io.garboard.core.wal.WalEnvironment;
 import io.garboard.core.wal.WalOptions;
 import io.garboard.core.wal.WriteAheadLog;
 import io.garboard.lifecycle.startup.Bootstrap;
+import io.garboard.lifecycle.startup.Mode;
 import io.garboard.lifecycle.startup.Need;
 import io.garboard.lifecycle.startup.StagedMember;
 import io.garboard.server.config.ConfigLoader;
@@ -46,7 +47,7 @@ class ClusterBootstrapTest {
         ServerConfig config = ConfigLoader.validate(ConfigLoader.parse(all, Map.of()));
         ServerHost host = new ServerHost(config, null);
         try (DataDirectory data = host.prepare().data()) {
-            Need.Open open = (Need.Open) host.start(ClusterBootstrap.plainMode(config));
+            Need.Open open = (Need.Open) host.start(new Mode.Isolated());
             return ClusterBootstrap.of(config, open.plan(), data.dir(), peers);
         }
     }

@@ -182,13 +182,12 @@ class ServerHostTest {
     }
 
     @Test
-    void minutesThatMayMeanMonthsRefuseAllButARestart() throws Exception {
+    void minutesThatMayMeanMonthsRefuseAnImportButNoRestart() throws Exception {
         String flag = "--backup-config="
                 + Files.writeString(
                         directory.resolve("backup.yaml"),
                         "store: {type: directory, path: '" + directory + "'}\nkeep: 3m");
 
-        assertThatThrownBy(() -> check(false, flag)).hasMessageContaining("minutes or months");
         assertThatThrownBy(() -> new ImportChecks(config(flag)).flags()).hasMessageContaining("minutes or months");
         check(true, flag);
     }

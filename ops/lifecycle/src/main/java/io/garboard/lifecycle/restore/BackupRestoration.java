@@ -13,7 +13,7 @@ import java.util.function.LongConsumer;
 public final class BackupRestoration {
     private BackupRestoration() {}
 
-    /** @param revision see {@link Restoration#make} */
+    /** The files that were read, and the revision that {@link Restoration#make} has returned. */
     public record Restored(ChainReader.Result chain, long revision) {}
 
     /** Restores the planned chain, and falls back to other backup files if some are unreadable. */

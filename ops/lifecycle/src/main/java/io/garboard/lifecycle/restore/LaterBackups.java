@@ -62,6 +62,10 @@ final class LaterBackups {
                     .setRevision(head.newestChain().stream()
                             .mapToLong(BackupFile::revision)
                             .max()
+                            .orElse(0))
+                    .setIndex(head.newestChain().stream()
+                            .mapToLong(BackupFile::index)
+                            .max()
                             .orElse(0)));
             known = found.build();
             listedNanos = now;

@@ -152,7 +152,7 @@ public final class ScratchMember implements AutoCloseable {
     private RaftMember start() throws IOException, StorageException {
         Lifecycle lifecycle = lifecycle();
         dir.disk().createDirectories(dir.path(Name.SNAP));
-        Need need = ((Need.Configure) lifecycle.begin()).then().with(Mode.Plain.WITHOUT_PEERS);
+        Need need = ((Need.Configure) lifecycle.begin()).then().with(new Mode.Isolated());
         while (true) {
             Need.Open open = (Need.Open) need;
             Startup.Plan plan = open.plan();

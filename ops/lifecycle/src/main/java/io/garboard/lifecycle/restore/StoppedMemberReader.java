@@ -69,7 +69,7 @@ public record StoppedMemberReader(ScratchMember.Settings settings) {
     private static final String LOST_WRITES = "this member's WAL has lost acknowledged writes";
     private static final String REMEDY = ": use another member, a snapshot or the backups";
 
-    /** @param work a directory for temporary files, with room for about three times the data */
+    /** Reads a copy in {@code work}, which needs room for about three times the data. */
     public Content read(DataDir source, Path work, Purpose purpose, Consumer<String> warnings) throws IOException {
         try (ScratchMember scratch = new ScratchMember(work, settings, warnings)) {
             DirState original = DirState.inspect(source);

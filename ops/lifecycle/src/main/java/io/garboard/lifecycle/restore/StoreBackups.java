@@ -30,6 +30,7 @@ import io.garboard.lifecycle.selfmanaged.Waiting;
 import io.garboard.lifecycle.startup.StartEnvironment;
 import io.garboard.spi.backup.BackupStore;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
@@ -85,6 +86,7 @@ public final class StoreBackups implements Backups {
     private @Nullable SupersededCheck check;
 
     private @Nullable LaterBackups later;
+    private @Nullable SavedMember saved;
     private @Nullable Listing listing;
     private ClusterGoal.@Nullable Restore listedFor;
     private long listedNanos;
@@ -109,6 +111,7 @@ public final class StoreBackups implements Backups {
 
     /** Registers the member once it runs. Call before {@link #superseded}. */
     public void onMemberStarted(SavedMember member, long revision) {
+        saved = member;
         if (store != null) {
             check = new SupersededCheck(store, member, revision, environment.background());
             BackupStore listed = store;
@@ -166,6 +169,16 @@ public final class StoreBackups implements Backups {
     @Override
     public StoredBackups newestInOwnLineage(long ownRevision) {
         return later == null ? StoredBackups.newBuilder().setListed(true).build() : later.get(ownRevision);
+    }
+
+    @Override
+    public @Nullable String lastSaved() throws IOException {
+        try {
+            return saved == null ? null : saved.lastSaved().orElse(null);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException("interrupted while reading the member's last backup");
+        }
     }
 
     /**

@@ -33,6 +33,16 @@ public enum Action {
     NO_BACKUP(
             "To keep what is readable, see troubleshooting.md#disk-corruption. Only if no disk has usable data, and you want to start empty, move every member's data aside; all writes are lost"),
 
+    // Advice for an empty member that is not self-managed.
+    BOOTSTRAP_WITHOUT(
+            "Only if no disk has this cluster's data, remove %s from every member's --initial-cluster, and restart them"),
+    JOIN_EXISTING(
+            "Keep its data. To join it, run etcdctl member add %s there, and restart this member with the flags that it prints"),
+    CONTINUE_THERE(
+            "If this member's volume is not mounted, mount it. After a restore, run the same one here. Otherwise start %s once with --force-new-cluster, and add this member to it"),
+    MOUNT_OR_RESTORE(
+            "If its volume is not mounted, mount it. If every member's disk is lost, stop them, move their data directories aside, and run garboard backup restore on each; writes since the last backup are lost"),
+
     // Advice about the member list.
     SAME_LIST("Give every member the same initial-cluster, which lists them all"),
     COMPLETE_LIST("Give every member the complete list and the setting, or stop those that it omits"),

@@ -56,6 +56,10 @@ public interface Backups {
      */
     StoredBackups newestInOwnLineage(long ownRevision);
 
+    /** Names the last backup that the running member's data has recorded, or returns null. Does not ask the store. */
+    @Nullable
+    String lastSaved() throws IOException;
+
     /**
      * Builds the restored backend next to the member's data, and checks that its keyring can be unwrapped. Leaves a
      * running member the disk space that it needs.

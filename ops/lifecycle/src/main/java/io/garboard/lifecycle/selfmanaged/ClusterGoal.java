@@ -7,6 +7,7 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -170,6 +171,13 @@ public record ClusterGoal(
 
     public List<ManagedMember> except(String name) {
         return members.stream().filter(member -> !member.getName().equals(name)).toList();
+    }
+
+    /** Returns the configured members, with those that {@code --initial-cluster} names for another tool. */
+    public List<ManagedMember> listed() {
+        return external == null || external.listed()
+                ? members
+                : Stream.concat(members.stream(), external.peers().stream()).toList();
     }
 
     public int majority() {

@@ -22,7 +22,7 @@ public enum ContinueVerdict {
     PEERS_RUN,
     AWAIT_SOURCE;
 
-    /** @param mayRun whether the member can run on its data without a repair */
+    /** Judges the setting. {@code mayRun} says whether the member can run on its data without a repair. */
     public static ContinueVerdict of(
             ClusterGoal.ContinueFrom setting, ClusterGoal goal, ManagedStatus own, boolean mayRun, Survey peers) {
         if (own.getLeader() || peers.hasLeaderOf(own)) {

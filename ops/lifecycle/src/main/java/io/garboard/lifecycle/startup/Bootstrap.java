@@ -149,19 +149,27 @@ public final class Bootstrap {
                 .collect(Collectors.toSet());
         for (ClusterMember member : runningMembers()) {
             if (member.id() == memberId && !member.clientUrls().isEmpty()) {
-                throw lostData(memberId, "has already been bootstrapped.");
+                throw alreadyBootstrapped(wal, memberId, true);
             } else if (member.isStarted() && Set.copyOf(member.peerUrls()).equals(ownUrls)) {
-                // Matches by peer URL, since an imported or replaced member has another id than the flags imply. The
-                // member is not barred for good, since the running cluster may be about to be shut down.
-                throw new IOException("member " + Long.toHexString(member.id())
-                        + " has already been bootstrapped at this peer URL." + REJOIN
-                        + " To bootstrap a new cluster instead, first stop every member of the old one.");
+                throw alreadyBootstrapped(wal, member.id(), false);
             }
         }
         if (newCluster.settings().initialMembers().size() == 1) {
             wal.setBootstrappedAlone(true);
         }
         return newCluster;
+    }
+
+    /**
+     * An imported or replaced member has another id than the flags imply, and matches only by its peer URL. It is not
+     * barred for good, since the running cluster may be about to be shut down.
+     */
+    static IOException alreadyBootstrapped(Markers.Wal wal, long memberId, boolean hasOwnId) {
+        return hasOwnId
+                ? lostData(wal, memberId, "has already been bootstrapped.")
+                : new IOException("member " + Long.toHexString(memberId)
+                        + " has already been bootstrapped at this peer URL." + REJOIN
+                        + " To bootstrap a new cluster instead, first stop every member of the old one.");
     }
 
     private List<ClusterMember> runningMembers() throws IOException {
@@ -190,14 +198,14 @@ public final class Bootstrap {
         ClusterMember self = flags.selfIn(cluster);
         Exclusion.check(wal, self.id());
         if (self.isStarted()) {
-            throw lostData(self.id(), "has run before.");
+            throw lostData(wal, self.id(), "has run before.");
         }
         return new Result(
                 new WalIdentity(cluster.clusterId(), self.id()),
                 baseSettings.forFirstStart(List.of(), cluster.members()));
     }
 
-    private IOException lostData(long memberId, String finding) {
+    private static IOException lostData(Markers.Wal wal, long memberId, String finding) {
         Exclusion.LOST_DATA.record(wal, memberId);
         return new IOException("member " + Long.toHexString(memberId) + " " + finding + REJOIN);
     }

@@ -66,6 +66,32 @@ record ClusterPolicy(
         return continueFrom == null ? new Start() : continueFrom(continueFrom);
     }
 
+    /** Decides the step for the only member of a cluster, whose backups in {@code timeline} are ahead of its data. */
+    Step restoreForward(String timeline) {
+        if (!peers().where(peer -> peer.getLeader() && peer.getClusterId() == own.getClusterId())
+                .isEmpty()) {
+            // The data is from before the cluster grew.
+            return new Obsolete();
+        }
+        Waiting behind = new Waiting(Reason.SUPERSEDED, "the backup store has later writes than this member's data");
+        // Another tool's list is from this member's join. The data shows that those members have left since.
+        if (goal.members().size() > 1 || !peers().responses().isEmpty()) {
+            return outside.byBackups(listing -> Wait.hold(
+                    behind.withBackups(listing).then(Action.BRING_BACK).then(Action.REPAIR_OR_RESTORE)));
+        }
+        Waiting obstacle = obstacleToCreatingCluster();
+        if (obstacle != null) {
+            return Wait.hold(obstacle);
+        }
+        return outside.byBackups(listing -> switch (listing.lineages()) {
+            case NONE -> new Start();
+            case UNKNOWN -> Wait.hold(unreadable(listing).then(Action.KEEP_OWN, own.getName()));
+            case IN_USE -> Wait.hold(behind.withBackups(listing).then(Action.OWN_STORE));
+            case ONE -> new Restore(null);
+            case SEVERAL -> new Restore(new ClusterGoal.Restore("forward-" + timeline, null, 0, timeline));
+        });
+    }
+
     private Step withoutData() {
         if (Survey.ownUrls(own).isEmpty()) {
             return Wait.hold(unwanted());

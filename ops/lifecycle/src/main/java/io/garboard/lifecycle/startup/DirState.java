@@ -32,6 +32,8 @@ import org.jspecify.annotations.Nullable;
  * @param walFromStart whether the WAL still begins with the first entry, and no snapshot is ahead of it
  * @param unused whether the member had no keys when another cluster turned out to have its peer URL
  * @param obsolete whether the member was removed, or its cluster replaced
+ * @param behind the timeline in the backup store that has later writes than the data, or than the data that an
+ *     unfinished replacement has set aside; null if none is known
  * @param forcedBy hashes that identify the member, if its last start had {@code --force-new-cluster}; else empty
  * @param decisions the recorded outcomes of the restore and continue-from settings
  * @param etcdCopiesDeleted whether the files that an import had kept of etcd have been deleted
@@ -51,6 +53,7 @@ public record DirState(
         @Nullable Exclusion exclusion,
         boolean unused,
         boolean obsolete,
+        @Nullable String behind,
         List<String> forcedBy,
         List<String> decisions,
         List<KeptCopy> copies,
@@ -93,11 +96,14 @@ public record DirState(
         boolean garbled = hasBackend && !backend.chars().allMatch(c -> c >= ' ' && c <= '~');
         Content content = content(dir);
         WalIdentity identity = content == Content.GARBOARD ? identity(dir) : null;
+        boolean incomplete = dir.has(Name.SETTING_ASIDE) || dir.has(Name.INCOMPLETE);
+        DataDir replaced =
+                incomplete && !copies.isEmpty() ? copies.get(copies.size() - 1).dir() : dir;
         return new DirState(
                 dir,
                 content,
                 new Swap(dir).interrupted(),
-                dir.has(Name.SETTING_ASIDE) || dir.has(Name.INCOMPLETE),
+                incomplete,
                 !hasBackend
                         ? BackendState.ABSENT
                         : garbled || dir.has(Name.CORRUPT) ? BackendState.CORRUPT : BackendState.PRESENT,
@@ -110,6 +116,7 @@ public record DirState(
                 identity == null ? null : dir.markers().wal().exclusion(identity.memberId()),
                 dir.has(Name.UNUSED),
                 dir.has(Name.OBSOLETE),
+                replaced.markers().behind(),
                 dir.markers().wal().forcedBy(),
                 dir.markers().decisions(),
                 copies,

@@ -1,6 +1,7 @@
 package io.garboard.lifecycle.startup;
 
 import io.garboard.core.datadir.DataDir;
+import io.garboard.core.datadir.Exclusion;
 import io.garboard.core.member.bootstrap.MemberStorage;
 import io.garboard.core.member.state.ClusterSettings;
 import io.garboard.core.restore.StoppedEtcd;
@@ -10,6 +11,7 @@ import io.garboard.spi.storage.StorageException;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.List;
+import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -75,35 +77,79 @@ public final class Lifecycle {
     }
 
     private Need start(Mode mode) throws IOException {
-        return mode instanceof Mode.SelfManaged managed
-                ? start(managed, new ManagedStartup(startup, managed.goals(), managed.backups(), environment))
-                : startPlain((Mode.Plain) mode);
+        if (mode instanceof Mode.SelfManaged managed) {
+            return start(managed, new ManagedStartup(startup, managed.goals(), managed.backups(), environment));
+        }
+        Startup.Plan plan = startup.next();
+        if (mode instanceof Mode.Plain plain
+                && plan.identity() == null
+                && !plain.flags().joinsExisting()) {
+            return await(new BootstrapWait(startup, plan, plain, environment.nanoClock()), same -> open(mode, plan));
+        }
+        return open(mode, plan);
     }
 
-    private Need startPlain(Mode.Plain mode) throws IOException {
-        return attempt(startup.next(), () -> startPlain(mode), (member, mayHaveLostDisk) -> {
+    private Need open(Mode mode, Startup.Plan plan) {
+        return attempt(plan, () -> start(mode), (member, mayHaveLostDisk) -> {
+            if (!(mode instanceof Mode.Plain plain)) {
+                startup.started();
+                return new Need.Serve(Need.End::new);
+            }
+            LoneMember lone =
+                    new LoneMember(dir, member, plan, plain.backups(), environment.nanoClock(), Lifecycle::stopPlain);
             startup.started();
-            Bootstrap.handleAddressChange(member, mode.advertisedUrls(), mode.initialCluster());
-            Need serve = new Need.Serve(Need.End::new);
-            if (mode.authenticatesPeers() && mayHaveLostDisk) {
+            Bootstrap.handleAddressChange(member, plain.advertisedUrls(), plain.initialCluster());
+            if (plain.authenticatesPeers() && mayHaveLostDisk) {
                 // Its former cluster must get the chance to contact it before it serves clients and probes.
                 LOG.info("this member is empty and alone: listening for running members before serving");
-                return new Need.Pause(ManagedStartup.QUIET_NANOS, () -> serve);
+                return new Need.Pause(ManagedStartup.QUIET_NANOS, () -> check(plain, lone));
             }
-            return serve;
+            return new Need.Pause(0, () -> check(plain, lone));
         });
     }
 
-    private Need start(Mode.SelfManaged mode, ManagedStartup managed) throws IOException {
-        Need.Started started = (member, mayHaveLostDisk) -> {
-            mode.running().run();
-            Reconciler running = managed.started(member, mode.restart());
-            reconciler = running;
-            tick = () -> reconcile(mode, running);
-            // The first tick reads the backup store, so the process may want to move to another thread first.
-            return new Need.Pause(0, tick);
+    private Need check(Mode.Plain mode, LoneMember lone) throws IOException {
+        Need.Next again = () -> check(mode, lone);
+        Need need = lone.next(flags().name(), mode.members(), again);
+        if (need != null) {
+            return need;
+        }
+        if (!lone.mayServe()) {
+            return LoneMember.pause(again);
+        } else if (lone.isAlone() && mode.members().size() > 1) {
+            LOG.warn(
+                    "this member is a cluster of its own, although --initial-cluster names {}: that list counts only at"
+                            + " a first start. Add the others with etcdctl member add, or remove them from the list",
+                    new TreeSet<>(mode.initialCluster().keySet()));
+        }
+        return new Need.Serve(Need.End::new);
+    }
+
+    private static Need stopPlain(LoneMember.Fault fault, String reason) throws IOException {
+        return switch (fault) {
+            case UNUSED -> new Need.Restart(reason);
+            case CLAIMED -> throw new Exclusion.ExcludedException(reason + ". " + Exclusion.REJOIN_OTHER);
+            case BEHIND -> throw new Exclusion.ExcludedException(reason + ". " + StartPolicy.RESTORE_OR_FORCE);
         };
-        return await(managed, plan -> attempt(plan, () -> start(mode, managed), started));
+    }
+
+    private Need start(Mode.SelfManaged mode, ManagedStartup managed) throws IOException {
+        return await(
+                managed,
+                plan -> attempt(plan, () -> start(mode, managed), (member, mayHaveLostDisk) -> {
+                    mode.running().run();
+                    LoneMember.Stop restart = (fault, reason) -> {
+                        mode.restart().accept(reason);
+                        return new Need.End();
+                    };
+                    LoneMember lone =
+                            new LoneMember(dir, member, plan, mode.backups(), environment.nanoClock(), restart);
+                    Reconciler running = managed.started(member, mode.restart());
+                    reconciler = running;
+                    tick = () -> reconcile(mode, running, lone);
+                    // The first tick reads the backup store, so the process may want to move to another thread first.
+                    return new Need.Pause(0, tick);
+                }));
     }
 
     private Need attempt(Startup.Plan plan, Need.Next again, Need.Started started) {
@@ -124,23 +170,27 @@ public final class Lifecycle {
     }
 
     private <T> Need ask(Waiter<T> awaited, Need.Answer<T> then) {
-        return new Need.AskPeers(awaited.targets(), survey -> {
+        return new Need.AskPeers(awaited.targets(), !(awaited instanceof ManagedStartup), survey -> {
             T result = awaited.next(survey);
             return result == null ? new Need.Pause(TICK_NANOS, () -> ask(awaited, then)) : then.with(result);
         });
     }
 
-    private Need reconcile(Mode.SelfManaged mode, Reconciler running) throws IOException {
+    private Need reconcile(Mode.SelfManaged mode, Reconciler running, LoneMember lone) throws IOException {
+        Need check = lone.next(flags().name(), mode.goals().get().listed(), tick);
+        if (check != null) {
+            return check;
+        }
         running.expectLeavers(mode.expectsLeavers().getAsBoolean());
         List<List<String>> targets = running.tick();
-        Need pause = new Need.Pause(TICK_NANOS, tick);
+        Need pause = new Need.Pause(lone.mayServe() ? TICK_NANOS : TICK_NANOS / 5, tick);
         Need next = targets == null
                 ? pause
-                : new Need.AskPeers(targets, survey -> {
+                : new Need.AskPeers(targets, false, survey -> {
                     running.step(survey);
                     return pause;
                 });
-        if (serves || !running.mayServe()) {
+        if (serves || !running.mayServe() || !lone.mayServe()) {
             return next;
         }
         serves = true;

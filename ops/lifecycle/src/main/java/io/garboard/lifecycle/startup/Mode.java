@@ -1,5 +1,6 @@
 package io.garboard.lifecycle.startup;
 
+import io.garboard.core.peer.wire.ManagedMember;
 import io.garboard.lifecycle.selfmanaged.Backups;
 import io.garboard.lifecycle.selfmanaged.ClusterGoal;
 import java.util.List;
@@ -11,11 +12,23 @@ import java.util.function.Supplier;
 /** Who manages the membership. */
 public sealed interface Mode {
 
+    /** Nobody does: the process has no peers or backup store to ask. */
+    record Isolated() implements Mode {}
+
     /** People do, with etcd's flags. {@code advertisedUrls} is empty if the flags name no real address. */
-    record Plain(List<String> advertisedUrls, Map<String, List<String>> initialCluster, boolean authenticatesPeers)
+    record Plain(
+            List<String> advertisedUrls,
+            Map<String, List<String>> initialCluster,
+            Bootstrap.InitialFlags flags,
+            boolean authenticatesPeers,
+            Backups backups)
             implements Mode {
 
-        public static final Plain WITHOUT_PEERS = new Plain(List.of(), Map.of(), false);
+        List<ManagedMember> members() {
+            return initialCluster.entrySet().stream()
+                    .map(member -> ClusterGoal.member(member.getKey(), member.getValue()))
+                    .toList();
+        }
     }
 
     /**

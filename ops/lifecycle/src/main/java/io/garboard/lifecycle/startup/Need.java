@@ -30,7 +30,8 @@ public sealed interface Need {
     /** Respond on the peer port for {@code waiter}, as long as the needs are AskPeers and Pause. */
     record Listen(Waiter<?> waiter, Next then) implements Need {}
 
-    record AskPeers(List<List<String>> targets, Answer<Survey> then) implements Need {}
+    /** With {@code anyMode}, running members that are not self-managed respond too, with a shorter status. */
+    record AskPeers(List<List<String>> targets, boolean anyMode, Answer<Survey> then) implements Need {}
 
     record Pause(long nanos, Next then) implements Need {}
 
@@ -39,6 +40,9 @@ public sealed interface Need {
 
     /** Serve clients from now on. */
     record Serve(Next then) implements Need {}
+
+    /** Exit with {@code reason}, so that the supervisor starts the member again. */
+    record Restart(String reason) implements Need {}
 
     /** Nothing follows. After a failed Open, the process exits with that failure. */
     record End() implements Need {}

@@ -33,6 +33,9 @@ public record StartPolicy(DirState state, @Nullable Finding finding, StartFlags 
     static final String FLAG_IGNORED =
             "--force-new-cluster is ignored, because the last start had it too: remove it. To force a new cluster again, first start once without it";
 
+    static final String RESTORE_OR_FORCE =
+            "To get them back, move its data aside, and run garboard backup restore with that --timeline. To serve this data instead, start it once with --force-new-cluster; the later writes are then lost";
+
     /** Returns the next step once {@link #prepare} has none left. {@code peers} is null until they are polled. */
     public Step decide(@Nullable Peers peers) {
         ClusterGoal goal = flags.goal();
@@ -48,15 +51,27 @@ public record StartPolicy(DirState state, @Nullable Finding finding, StartFlags 
         ManagedStatus own = status(goal);
         boolean stopped = own.getState() == ManagedStatus.State.STOPPED;
         boolean claimed = stopped && state.exclusion() == Exclusion.CLAIMED;
-        if (stopped && !claimed && !goal.hasPendingSetting(state.decisions())) {
+        boolean resumes = state.incomplete()
+                && goal.members().size() == 1
+                && peers != null
+                && peers.survey().responses().isEmpty();
+        String behind = stopped || resumes ? state.behind() : null;
+        if (stopped && !claimed && behind == null && !goal.hasPendingSetting(state.decisions())) {
             return start(new Step.Start());
         } else if (peers == null) {
             return new Step.AskPeers();
         } else if (claimed && !goal.hasPendingRestore(state.decisions())) {
             return chooseCluster(goal, peers.survey());
         }
-        boolean mayRun = state.exclusion() == null && !isCorrupt() && !hasFinding(Finding.Kind.INCOMPLETE_BACKEND);
-        step = new ClusterPolicy(own, String.valueOf(unusable()), mayRun, state.replaceable(), goal, peers).decide();
+        boolean mayRun = state.exclusion() == null
+                && behind == null
+                && !isCorrupt()
+                && !hasFinding(Finding.Kind.INCOMPLETE_BACKEND);
+        ClusterPolicy cluster =
+                new ClusterPolicy(own, String.valueOf(unusable()), mayRun, state.replaceable(), goal, peers);
+        step = behind == null || goal.hasPendingSetting(state.decisions())
+                ? cluster.decide()
+                : cluster.restoreForward(behind);
         return step instanceof Step.Run run ? start(run) : step;
     }
 
@@ -77,7 +92,7 @@ public record StartPolicy(DirState state, @Nullable Finding finding, StartFlags 
     }
 
     /**
-     * Decides the step for a member that bootstrapped alone while another cluster has its peer URL. The operator
+     * Decides the step for a member that runs alone while another cluster lists its peer URL. The operator
      * chooses the cluster to keep, by naming one of its members in {@code continue-from}.
      */
     private Step chooseCluster(ClusterGoal goal, Survey peers) {
@@ -95,14 +110,15 @@ public record StartPolicy(DirState state, @Nullable Finding finding, StartFlags 
         }
         Waiting claimed = new Waiting(
                         Reason.SEVERAL_CLUSTERS,
-                        "this member bootstrapped a cluster of its own, but another cluster has its peer URL")
+                        "this member is a cluster of its own, but another cluster lists its peer URL")
                 .then(Action.KEEP_OWN, flags.name());
-        if (goal.external() == null) {
-            return refuseOrWait(claimed.then(Action.REJOIN_EMPTY));
+        if (leaders.isEmpty()) {
+            // Each of several members may have stopped for another, so this one's data may be the last.
+            return refuseOrWait(claimed.then(Action.START_OTHER));
         }
         return refuseOrWait(
-                leaders.isEmpty()
-                        ? claimed.then(Action.START_OTHER)
+                goal.external() == null
+                        ? claimed.then(Action.REJOIN_EMPTY)
                         : claimed.then(Action.REJOIN_BY_SETTING, leaders.get(0).getName()));
     }
 
@@ -129,7 +145,10 @@ public record StartPolicy(DirState state, @Nullable Finding finding, StartFlags 
             return refuse(
                     member + " holds both etcd's and Garboard's data, as after copying one over the other: move it"
                             + " away, and put back a copy of only one");
-        } else if (flags.goal() == null && state.incomplete() && interrupted != Swap.Interrupted.PUT_BACK) {
+        } else if (flags.goal() == null
+                && state.incomplete()
+                && (!state.copies().isEmpty() || interrupted == Swap.Interrupted.SETTING_ASIDE)
+                && interrupted != Swap.Interrupted.PUT_BACK) {
             return refuse("a self-managed member was replacing the data in " + dir.root()
                     + ": start it with --self-managed again, or move that directory aside");
         } else if (interrupted != null) {
@@ -173,6 +192,12 @@ public record StartPolicy(DirState state, @Nullable Finding finding, StartFlags 
         if (exclusion != null && !force && flags.goal() == null) {
             return new Step.Refuse(
                     exclusionText(exclusion) + (flags.forceNewCluster() ? ". " + FLAG_IGNORED : ""), true);
+        } else if (state.behind() != null && state.hasWal() && !force && flags.goal() == null) {
+            return new Step.Refuse(
+                    "an earlier run found that the backup store has later writes than this member, in timeline "
+                            + state.behind() + ". " + RESTORE_OR_FORCE
+                            + (flags.forceNewCluster() ? ". " + FLAG_IGNORED : ""),
+                    true);
         } else if (exclusion != null && !force) {
             return refuseOrWait(
                     new Waiting(Reason.UNUSABLE_DATA, "this member has committed entries that its cluster lacks")

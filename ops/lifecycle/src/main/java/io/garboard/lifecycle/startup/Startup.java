@@ -129,6 +129,9 @@ public final class Startup {
             Step step = policy.decide(null);
             if (step instanceof Step.Run start) {
                 swap.cancelRestore();
+                if (policy.state().incomplete()) {
+                    swap.forgetIncomplete();
+                }
                 return plan(start, policy);
             }
             run(step, policy);

@@ -42,6 +42,9 @@ public sealed interface Step {
     /** Lists the backup store, because the decision depends on its contents. */
     record ListBackups() implements Step {}
 
+    /** Refuses a first start, because a running cluster has seen a member run with this id or at this peer URL. */
+    record HasRun(long memberId, boolean hasOwnId) implements Step {}
+
     record BootstrapCluster() implements Step {}
 
     record Restore(ClusterGoal.@Nullable Restore setting) implements Step {}

@@ -82,7 +82,7 @@ final class ScenarioRun extends AppenderBase<ILoggingEvent> implements Backups {
                 .then()
                 .with(
                         flags.goal() == null
-                                ? Mode.Plain.WITHOUT_PEERS
+                                ? new Mode.Isolated()
                                 : new Mode.SelfManaged(facts::goal, () -> {}, () -> false, this, reason -> {}));
         Waiter<?> waiter = null;
         while (true) {
@@ -204,6 +204,11 @@ final class ScenarioRun extends AppenderBase<ILoggingEvent> implements Backups {
     @Override
     public void checkKeys(StagedRestore staged) {
         lines.add("checks its keys");
+    }
+
+    @Override
+    public String lastSaved() {
+        return null;
     }
 
     @Override

@@ -52,7 +52,12 @@ class StartPolicyTest {
             LOCK storage/ENGINE=sqlite WAL                            | named        | Convert
             LOCK storage/ENGINE=sqlite TAIL snap/CORRUPT              | named        | Salvage
             LOCK storage/x WAL snap/CORRUPT                           |              | Quarantine
-            LOCK storage/x WAL snap/CORRUPT snap/REBUILD              |              | Salvage
+            LOCK storage/x WAL snap/CORRUPT snap/REBUILD              |              | Quarantine
+            LOCK storage/x WAL snap/CORRUPT snap/REBUILD snap/repairs-1 set-aside/member/storage/x | | Salvage
+            LOCK storage/x WAL wal/superseded wal/behind-1            |              | Refuse excluded
+            LOCK storage/x WAL wal/superseded wal/behind-1            | force        | ForceNewCluster
+            LOCK storage/x WAL wal/superseded wal/behind-1            | managed      | AskPeers
+            LOCK storage/x WAL wal/behind-1                           | managed      | Start
             LOCK storage/ENGINE=lm\u00e4b WAL snap/REPLACEABLE       |              | Quarantine
             LOCK storage/x TAIL snap/CORRUPT snap/REPLACEABLE         |              | Quarantine
             LOCK storage/x TAIL snap/CORRUPT snap/REPLACEABLE         | drop         | Quarantine
@@ -64,7 +69,8 @@ class StartPolicyTest {
             LOCK storage/x WAL snap/CORRUPT snap/REPLACEABLE snap/INSTALL | force    | Salvage
             LOCK storage/x WAL SETTING-ASIDE                          |              | Refuse
             LOCK storage/x WAL SETTING-ASIDE PUT-BACK-1               |              | Finish
-            LOCK storage/x WAL INCOMPLETE                             |              | Refuse
+            LOCK storage/x WAL INCOMPLETE                             |              | Finish
+            LOCK storage/x WAL INCOMPLETE set-aside/member/storage/x  |              | Refuse
             LOCK storage/x WAL INCOMPLETE                             | managed      | Finish
             LOCK set-aside/member/storage/x                           | managed      | AskPeers
             snap/db wal/0.wal                                         |              | Import
