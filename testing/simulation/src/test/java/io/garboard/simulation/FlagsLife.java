@@ -113,10 +113,10 @@ final class FlagsLife extends ManagedLife implements StoreBackups.Host {
         if (imported) {
             simulation.count(machine.dir.has(Name.NEW_HISTORY) ? "imports" : "joins of an import");
         }
-        if (config.selfManaged() == null) {
-            return ClusterBootstrap.plainMode(config);
-        }
         backups = new StoreBackups(machine.dir, setup.bucket, BackupDriver.CHANGES_EVERY, this, environment);
+        if (config.selfManaged() == null) {
+            return ClusterBootstrap.plainMode(config, backups);
+        }
         Departure departure = new Departure(config.selfManaged());
         return new Mode.SelfManaged(
                 departure, departure::running, departure::isExpected, backups, reason -> exitReason = reason);
@@ -163,9 +163,7 @@ final class FlagsLife extends ManagedLife implements StoreBackups.Host {
         checks.addAll(List.of(new MemberCheck(machine.name, member, simulation.schedule::nowNanos), peers));
         backupAges = new BackupCheck(this::metric, peers::reports, BackupDriver.CHANGES_EVERY, this::now);
         checks.add(backupAges);
-        if (backups != null) {
-            backups.onMemberStarted(saved, member.unbumpedRevision());
-        }
+        backups.onMemberStarted(saved, member.unbumpedRevision());
     }
 
     @Override

@@ -93,6 +93,12 @@ final class Histories {
         backedUp.merge(of(life), revision, Math::max);
     }
 
+    /** No disk and no backup is left, so a new cluster may get the ids and the revisions of an earlier one. */
+    void forget() {
+        keysByRevision.clear();
+        overtakenNanos.clear();
+    }
+
     /** How many have taken writes. */
     int clusters() {
         return keysByRevision.size();

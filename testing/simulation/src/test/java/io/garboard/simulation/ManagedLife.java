@@ -132,11 +132,14 @@ abstract class ManagedLife implements SimulatedThreads.Planner {
         } else if (need instanceof Need.AskPeers ask) {
             network.survey(
                     ask.targets(),
+                    ask.anyMode(),
                     survey -> advance(() -> isRunning ? ask.then().with(survey) : step(ask, survey)));
         } else if (need instanceof Need.Pause pause) {
             plan(pause.nanos(), "pause", () -> advance(pause.then()));
         } else if (need instanceof Need.Open open) {
             open(open);
+        } else if (need instanceof Need.Restart restart) {
+            exitReason = restart.reason();
         } else if (need instanceof Need.Serve serve) {
             mayServe = true;
             machine.hasServed |= reconciler() != null;

@@ -12,11 +12,11 @@ import io.garboard.core.peer.SnapshotCallback;
 import io.garboard.core.peer.SnapshotFile;
 import io.garboard.core.peer.SnapshotReceiver;
 import io.garboard.core.peer.Survey;
+import io.garboard.core.peer.wire.ManagedMember;
 import io.garboard.core.peer.wire.ManagedStatus;
 import io.garboard.core.peer.wire.PeerRequest;
 import io.garboard.core.peer.wire.PeerResponse;
 import io.garboard.core.raft.Message;
-import io.garboard.lifecycle.startup.EtcdImport;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
@@ -51,19 +51,19 @@ final class ManagedNetwork implements PeerNetwork {
     }
 
     /** Each member answers at a moment of its own, so the answers can be stale when they are used. */
-    void survey(List<List<String>> targets, ManagedLife.Surveyed done) {
+    void survey(List<List<String>> targets, boolean anyMode, ManagedLife.Surveyed done) {
         Map<List<String>, ManagedStatus> answers = new HashMap<>();
         long nanos = life.machine.random.nextInt(5) == 0 ? 3_000 * MILLI : 20 * MILLI;
         for (List<String> urls : targets) {
             life.plan(life.machine.random.nextLong(nanos), "ask", () -> {
                 ManagedLife other = reached(urls);
-                if (other != null && life.member != null) {
+                if (other != null && life.member != null && !anyMode) {
                     other.contacted(List.of());
                 }
                 if (other != null && other.isRunning && !life.joinRequest().isEmpty()) {
                     other.network.handler.joinRequested(life.joinRequest());
                 }
-                ManagedStatus answer = other == null ? null : answerOf(other);
+                ManagedStatus answer = other == null ? null : answerOf(other, anyMode);
                 if (answer != null) {
                     answers.put(urls, answer);
                 }
@@ -76,15 +76,19 @@ final class ManagedNetwork implements PeerNetwork {
         });
     }
 
-    /** A member with etcd's data asks another path, which every running member answers. */
-    private ManagedStatus answerOf(ManagedLife other) {
-        boolean imports = life.waiter instanceof EtcdImport;
-        return imports && other.isRunning
+    /** With {@code anyMode} it asks another path, which every running member answers. */
+    private ManagedStatus answerOf(ManagedLife other, boolean anyMode) {
+        return anyMode && other.isRunning
                 ? other.network
                         .handler
                         .importStatus()
                         .setClusterId(other.member.header().getClusterId())
                         .setMemberId(other.network.id())
+                        .addWanted(ManagedMember.newBuilder().addAllPeerUrls(other.network.initialCluster))
+                        .addAllWanted(
+                                other.status() == null
+                                        ? List.of()
+                                        : other.status().getWantedList())
                         .build()
                 : other.status();
     }

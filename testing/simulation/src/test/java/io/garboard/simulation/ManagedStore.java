@@ -68,6 +68,11 @@ final class ManagedStore {
     Backups of(ManagedMachine machine) {
         return new Backups() {
             @Override
+            public String lastSaved() {
+                return null;
+            }
+
+            @Override
             public StoredBackups newestInOwnLineage(long ownRevision) {
                 return StoredBackups.newBuilder().setListed(true).build();
             }

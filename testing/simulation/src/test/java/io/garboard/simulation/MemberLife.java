@@ -111,7 +111,7 @@ final class MemberLife implements SimulatedThreads.Planner {
                 rules,
                 new TestHost(member.dir, member.site),
                 new StartEnvironment(member.clock::nanos, () -> Instant.EPOCH, environment.random(), Runnable::run));
-        Need need = ((Need.Configure) lifecycle.begin()).then().with(Mode.Plain.WITHOUT_PEERS);
+        Need need = ((Need.Configure) lifecycle.begin()).then().with(new Mode.Isolated());
         while (true) {
             Need.Open open = (Need.Open) need;
             Startup.Plan plan = open.plan();

@@ -16,6 +16,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.TreeSet;
 
 /** What people and hardware do to a healthy cluster. */
 @SuppressWarnings("ImmutableEnumChecker") // Set.of is immutable
@@ -760,6 +761,183 @@ enum Mistake {
         }
     },
 
+    RESTART_WITH_A_PEER_DOWN(3, 3, PLAIN, SELF_MANAGED, KUBEADM) {
+        @Override
+        void make(OperatorSimulation world) throws IOException {
+            world.admin.switchOff(world.any());
+            ALL_RESTART.make(world);
+        }
+    },
+
+    RESTART_WITH_THE_STORE_AWAY(1, 3, PLAIN, SELF_MANAGED, KUBEADM) {
+        @Override
+        void make(OperatorSimulation world) throws IOException {
+            takeBackups(world);
+            BucketInMemory bucket = world.bucket;
+            bucket.down = true;
+            ALL_RESTART.make(world);
+            world.runFor(SECOND);
+            world.await("the cluster serves without its store", () -> world.setups.stream()
+                    .allMatch(Setup::serves));
+            bucket.down = false;
+        }
+    },
+
+    /** The only member's flags still name a machine that is gone. */
+    RESTART_WITH_A_STALE_LIST(1, 1, PLAIN, KUBEADM) {
+        @Override
+        void make(OperatorSimulation world) {
+            Setup only = world.any();
+            String list = only.initialCluster;
+            only.setList(Setup.list(world.setups) + ",gone=" + world.newUrls().get(0));
+            world.admin.restart(only);
+            world.await("the member serves", only::serves);
+            only.setList(list);
+        }
+    },
+
+    /** The member with the data starts last. */
+    TWO_DISKS_LOST_WHILE_THE_THIRD_IS_OFF(3, 3, PLAIN, SELF_MANAGED) {
+        @Override
+        void make(OperatorSimulation world) {
+            Setup survivor = world.any();
+            owesUpTo(world, revision(survivor));
+            world.admin.switchOff(survivor);
+            for (Setup setup : world.except(survivor)) {
+                setup.setList(Setup.list(world.setups));
+                setup.existing = false;
+                world.admin.empty(setup);
+            }
+        }
+    },
+
+    VOLUME_NOT_MOUNTED_BESIDE_BACKUPS(1, 1, PLAIN) {
+        @Override
+        void make(OperatorSimulation world) {
+            takeBackups(world);
+            Setup only = world.any();
+            only.setList(Setup.list(world.setups));
+            only.existing = false;
+            only.unmounted = DiskImage.of(only);
+            world.admin.empty(only);
+        }
+    },
+
+    /** The operator then keeps the older data. */
+    ROLLED_BACK_BESIDE_BACKUPS(1, 1, PLAIN) {
+        @Override
+        void make(OperatorSimulation world) {
+            takeBackups(world);
+            Setup only = world.any();
+            only.forcesNewCluster = false;
+            world.admin.restart(only);
+            world.await("the member serves", only::serves);
+            Set<String> owed = new TreeSet<>(world.owed);
+            rollBack(world);
+            world.runFor(REPORTED_WITHIN);
+            require(!only.serves(), only.machine.name + " serves less than its backups have");
+            world.owed = owed;
+            world.acceptsLoss = true;
+            only.held = world.kept;
+        }
+    },
+
+    /** The member cannot know, and takes writes. It restarts as soon as the store is back, and must keep them. */
+    ROLLED_BACK_WHILE_THE_STORE_IS_AWAY(1, 1, SELF_MANAGED, KUBEADM) {
+        @Override
+        void make(OperatorSimulation world) {
+            Setup only = world.any();
+            world.crashesInSteps = false;
+            rollBack(world);
+            world.bucket.down = true;
+            world.caches.excuse();
+            world.await("the member serves", only::serves);
+            world.runFor(15 * SECOND);
+            world.admin.switchOff(only);
+            world.bucket.down = false;
+            world.admin.switchOn(only);
+            world.await("the member serves again", only::serves);
+            require(world.kept.equals(world.histories.of(only.life())), "a restore has discarded the latest writes");
+            // Either side's writes are lost, as the operator chooses.
+            world.owed.retainAll(world.histories.keys(world.kept));
+        }
+    },
+
+    /** A chart goes from one replica to three. */
+    NEW_MEMBERS_START_AS_A_NEW_CLUSTER(1, 1, PLAIN) {
+        @Override
+        void make(OperatorSimulation world) {
+            List<Setup> added = List.of(world.newMachine(), world.newMachine());
+            added.forEach(setup -> setup.setList(Setup.list(world.setups)));
+            added.forEach(world.admin::switchOn);
+        }
+    },
+
+    /** Each new machine has run by itself, with or without clients, before all get the same list. */
+    MACHINES_RAN_ALONE(1, 1, PLAIN, SELF_MANAGED) {
+        @Override
+        void make(OperatorSimulation world) {
+            Setup first = world.any();
+            first.forcesNewCluster = false;
+            world.histories.splitByHand(2);
+            List<Setup> added = List.of(world.newMachine(), world.newMachine());
+            for (Setup setup : added) {
+                setup.bucket = null;
+                setup.isIdle = world.random.nextBoolean();
+                setup.setList(Setup.list(List.of(setup)));
+                world.admin.switchOn(setup);
+            }
+            world.await("they serve", () -> added.stream().allMatch(Setup::serves));
+            world.runFor(10 * SECOND);
+            world.setups.forEach(world.admin::switchOff);
+            for (Setup setup : world.setups) {
+                setup.bucket = world.bucket;
+                setup.isIdle = false;
+                setup.setList(Setup.list(world.setups));
+            }
+            world.setups.forEach(world.admin::switchOn);
+        }
+    },
+
+    SNAPSHOT_RESTORED_ON_ONE_OF_THREE_EMPTY_NODES(3, 3, PLAIN) {
+        @Override
+        void make(OperatorSimulation world) throws IOException {
+            Setup restored = world.any();
+            owesUpTo(world, revision(restored));
+            Path snapshot = world.admin.saveSnapshot(restored);
+            world.setups.forEach(world.admin::switchOff);
+            for (Setup setup : world.setups) {
+                setup.setList(Setup.list(world.setups));
+                setup.existing = false;
+                setup.forcesNewCluster = false;
+                world.admin.empty(setup);
+            }
+            world.histories.splitByHand(1);
+            world.admin.restoreSnapshot(restored, snapshot, restoreFlags(restored, Setup.list(world.setups)));
+            world.setups.forEach(world.admin::switchOn);
+        }
+    },
+
+    /** Nothing is left, so the others can only start empty. */
+    EVERYTHING_AND_A_MACHINE_LOST(3, 3, PLAIN) {
+        @Override
+        void make(OperatorSimulation world) {
+            world.setups.forEach(world.admin::switchOff);
+            for (Setup setup : world.setups) {
+                setup.setList(Setup.list(world.setups));
+                setup.existing = false;
+                setup.forcesNewCluster = false;
+                world.admin.empty(setup);
+            }
+            world.lose(world.any());
+            world.histories.forget();
+            world.caches.excuse();
+            world.owed.clear();
+            world.owesLaterWrites = false;
+            world.setups.forEach(world.admin::switchOn);
+        }
+    },
+
     /** The import is undone on one machine, where etcd may have run on. */
     ETCDS_FILES_RETURN(3, 3, PLAIN, SELF_MANAGED, KUBEADM) {
         @Override
@@ -818,9 +996,22 @@ enum Mistake {
         world.setups.forEach(world.admin::switchOff);
         for (Setup setup : world.setups) {
             world.runFor(SECOND);
+            // The flag would ask for a cluster of this member alone.
+            setup.forcesNewCluster = false;
             world.admin.restoreSnapshot(setup, snapshot, restoreFlags(setup, Setup.list(world.setups)));
         }
         awaitRestored(world);
+    }
+
+    /** Gives plain members a backup store for this round. */
+    private static void takeBackups(OperatorSimulation world) {
+        if (world.bucket == null) {
+            world.replaceBucket();
+            world.setups.forEach(world.admin::restart);
+            world.await("there is a backup", () -> world.setups.stream()
+                    .anyMatch(setup -> setup.serves() && setup.life().writer.savedRevision() > 0));
+            world.runFor(20 * SECOND);
+        }
     }
 
     private static long revision(Setup setup) {
@@ -879,6 +1070,12 @@ enum Mistake {
 
     /** The callers only learn that they are turned away, which the error of their urgent problem says. */
     private static void requireSplitReported(Setup called, List<Setup> callers) {
+        if (called.life() == null) {
+            require(
+                    String.valueOf(called.failure).contains("another running cluster"),
+                    called.machine.name + " does not say why it stops");
+            return;
+        }
         Waiting waiting = called.life().waiting();
         require(
                 called.life().problems.has(ProblemCode.CLUSTER_SPLIT)

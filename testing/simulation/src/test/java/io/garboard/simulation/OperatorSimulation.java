@@ -26,6 +26,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.CompletionException;
 import java.util.function.BooleanSupplier;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -80,6 +81,8 @@ final class OperatorSimulation extends ManagedWorld {
     private Set<String> acknowledged = Set.of();
 
     boolean crashesInSteps;
+    /** Whether nobody looks at first after every mistake, and not only after some. */
+    boolean isUnattended;
 
     /** Unless negative, there is one machine. It crashes once, after so many disk operations of a restore's step. */
     int restoreCrashesAfter = -1;
@@ -255,6 +258,13 @@ final class OperatorSimulation extends ManagedWorld {
 
     /** A plain member is healthy by itself, but the next mistake may need a self-managed one. */
     private void finishRollout() {
+        if (kind == Setup.Kind.PLAIN && bucket != null) {
+            // The later mistakes of plain members assume that there are no backups.
+            bucket = null;
+            setups.forEach(setup -> setup.bucket = null);
+            setups.forEach(admin::restart);
+            recover();
+        }
         for (Setup setup : setups.stream().filter(each -> each.kind != kind).toList()) {
             setup.kind = kind;
             setup.forcesNewCluster = false;
@@ -279,6 +289,31 @@ final class OperatorSimulation extends ManagedWorld {
         story += ", " + mistake;
         mistake.make(this);
         acknowledged = histories.keys(kept);
+        if (isUnattended || random.nextBoolean()) {
+            count("unattended");
+            new Unattended(this).check(mistake);
+        }
+    }
+
+    /** Reads linearizably, once. Returns null if that fails. */
+    Set<String> readKeys(Setup setup) {
+        RangeRequest all = RangeRequest.newBuilder()
+                .setKey(ByteString.copyFromUtf8("k"))
+                .setRangeEnd(ByteString.copyFromUtf8("l"))
+                .build();
+        try {
+            return !setup.serves()
+                    ? null
+                    : io.garboard.core.service.Responses.<RangeResponse>ask(
+                                    done -> setup.life().client().kv().range(INTERNAL, all, done))
+                            .join()
+                            .getKvsList()
+                            .stream()
+                            .map(ManagedSimulation::keyOf)
+                            .collect(Collectors.toSet());
+        } catch (CompletionException | Blocking.Gone e) {
+            return null;
+        }
     }
 
     /** Every machine gets the same new, empty backup store. */
@@ -403,7 +438,7 @@ final class OperatorSimulation extends ManagedWorld {
     private void write() {
         for (Setup setup : setups) {
             FlagsLife life = setup.life();
-            if (setup.serves() && life.member.hasLeader()) {
+            if (setup.serves() && !setup.isIdle && life.member.hasLeader()) {
                 setup.held = histories.of(life);
                 String key = "k" + ++writes;
                 long sentNanos = schedule.nowNanos();

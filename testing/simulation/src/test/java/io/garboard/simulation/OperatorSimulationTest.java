@@ -20,6 +20,13 @@ class OperatorSimulationTest {
         Seeds.quiet();
     }
 
+    private static void checkUnattended(Mistake mistake, Kind kind) {
+        OperatorSimulation simulation = new OperatorSimulation(1, null, kind);
+        simulation.isUnattended = true;
+        simulation.imports = false;
+        simulation.run(mistake);
+    }
+
     private static void check(Mistake mistake, Kind kind, int seeds) {
         for (int seed = 1; seed <= seeds; seed++) {
             OperatorSimulation simulation = new OperatorSimulation(seed, null, kind);
@@ -117,6 +124,48 @@ class OperatorSimulationTest {
         assertThat(simulation.histories.clusters())
                 .as("the imported cluster, and the forced one")
                 .isEqualTo(2);
+    }
+
+    @Test
+    void emptiedMembersWaitForTheOneThatIsOff() {
+        checkUnattended(Mistake.TWO_DISKS_LOST_WHILE_THE_THIRD_IS_OFF, Kind.PLAIN);
+    }
+
+    @Test
+    void anEmptyMemberDoesNotServeBesideItsBackups() {
+        checkUnattended(Mistake.VOLUME_NOT_MOUNTED_BESIDE_BACKUPS, Kind.PLAIN);
+    }
+
+    @Test
+    void aRolledBackMemberRestoresForward() {
+        checkUnattended(Mistake.ONLY_DISK_ROLLED_BACK, Kind.KUBEADM);
+    }
+
+    /** With some seeds, the survivor is a node whose flags list the nodes that it once joined. */
+    @Test
+    void aStaleListDoesNotKeepARolledBackMemberDown() {
+        for (int seed = 1; seed <= 4; seed++) {
+            OperatorSimulation simulation = new OperatorSimulation(seed, null, Kind.KUBEADM);
+            simulation.isUnattended = true;
+            simulation.run(Mistake.ONLY_A_STALE_MEMBER_SURVIVES, Mistake.ONLY_DISK_ROLLED_BACK);
+        }
+    }
+
+    @Test
+    void aMemberThatHasServedWithoutItsStoreKeepsItsWrites() {
+        check(Mistake.ROLLED_BACK_WHILE_THE_STORE_IS_AWAY, Kind.SELF_MANAGED, 2);
+    }
+
+    @Test
+    void membersThatRanAloneDoNotServeAsSeveralClusters() {
+        checkUnattended(Mistake.SNAPSHOT_RESTORED_ON_EACH_NODE, Kind.PLAIN);
+        checkUnattended(Mistake.MACHINES_RAN_ALONE, Kind.SELF_MANAGED);
+    }
+
+    @Test
+    void anOnlyMemberComesBackWithoutItsStoreOrItsListedPeers() {
+        checkUnattended(Mistake.RESTART_WITH_THE_STORE_AWAY, Kind.PLAIN);
+        checkUnattended(Mistake.RESTART_WITH_A_STALE_LIST, Kind.PLAIN);
     }
 
     @Test
@@ -244,21 +293,24 @@ class OperatorSimulationTest {
                 .doesNotContainKey("followed: FORCE_NEW_CLUSTER");
     }
 
-    /** The first mistake leaves a member whose flags name only itself. */
     @Test
     void aClusterThatBootstrapsBehindAWrongCaIsFoundAndStopped() {
-        OperatorSimulation simulation = new OperatorSimulation(8, null, Kind.PLAIN);
-        simulation.run(Mistake.ONLY_DISK_ROLLED_BACK, Mistake.WRONG_CA);
-
-        assertThat(simulation.counts).containsKey("bootstraps behind a wrong CA");
+        checkWrongCaUntil("followed: REMOVE_MEMBER");
     }
 
     @Test
     void theOnlyPeerOfASecondClusterContinuesByForce() {
-        OperatorSimulation simulation = new OperatorSimulation(16, null, Kind.PLAIN);
-        simulation.run(Mistake.ONLY_DISK_ROLLED_BACK, Mistake.WRONG_CA);
+        checkWrongCaUntil("followed: FORCE_NEW_CLUSTER");
+    }
 
-        assertThat(simulation.counts).containsKeys("bootstraps behind a wrong CA", "followed: FORCE_NEW_CLUSTER");
+    /** The first mistake leaves a member whose flags name only itself. Some seeds then empty that one. */
+    private static void checkWrongCaUntil(String step) {
+        assertThat(IntStream.range(1, 100).anyMatch(seed -> {
+                    OperatorSimulation simulation = new OperatorSimulation(seed, null, Kind.PLAIN);
+                    simulation.run(Mistake.ONLY_DISK_ROLLED_BACK, Mistake.WRONG_CA);
+                    return simulation.counts.keySet().containsAll(List.of("bootstraps behind a wrong CA", step));
+                }))
+                .isTrue();
     }
 
     @Test

@@ -52,6 +52,13 @@ record Remedies(OperatorSimulation world, Terminal terminal) {
                 && world.kept.equals(life != null && life.isRunning ? world.histories.of(life) : setup.held);
     }
 
+    /** Whether no other machine has the wanted data. If any data will do, none of them may lead. */
+    boolean isOnlyChoice(Setup setup) {
+        return world.kept == null
+                ? terminal.leaders().isEmpty()
+                : isKept(setup) && world.except(setup).stream().noneMatch(this::isKept);
+    }
+
     private boolean each(Predicate<Setup> which, Consumer<Setup> step) {
         List<Setup> found = world.setups.stream().filter(which).toList();
         found.forEach(step);

@@ -34,6 +34,8 @@ final class Setup {
     String initialCluster;
     boolean existing;
     boolean forcesNewCluster;
+    /** Whether clients leave this member alone. */
+    boolean isIdle;
 
     /** Null without backups. */
     BucketInMemory bucket;
@@ -82,6 +84,11 @@ final class Setup {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    boolean lists(Setup other) {
+        String list = settings.getOrDefault("initial-cluster", initialCluster);
+        return list.contains(other.machine.urls.get(0));
     }
 
     String get(String key) {

@@ -104,9 +104,7 @@ final class StatusOperator {
             return remedies.startMachines();
         } else if (error.contains("certificate")) {
             return remedies.correctCertificates();
-        } else if (error.contains("--force-new-cluster")
-                && remedies.isKept(at)
-                && world.except(at).stream().noneMatch(remedies::isKept)) {
+        } else if (error.contains("--force-new-cluster") && remedies.isOnlyChoice(at)) {
             return remedies.force(at);
         }
         return (error.contains("add it again") || error.contains("removed")) && remedies.stop(List.of(at));
@@ -272,12 +270,24 @@ final class StatusOperator {
                 });
             case CHOOSE_CLUSTER -> remedies.keepOneCluster();
             case KEEP_OWN ->
-                remedies.isKept(at)
-                        && world.except(at).stream().noneMatch(remedies::isKept)
+                remedies.isOnlyChoice(at)
                         && did(() -> remedies.stop(world.except(at)))
                         && remedies.set(text, List.of(at));
             case REJOIN_BY_SETTING -> remedies.set(text, List.of(at));
             case REJOIN_EMPTY -> did(() -> world.admin.empty(at));
+            case MOUNT_OR_RESTORE -> remedies.mountDisks();
+            case CONTINUE_THERE ->
+                remedies.mountDisks()
+                        || remedies.named(words.group(1)).map(remedies::force).orElse(false);
+            case JOIN_EXISTING -> remedies.atLeader(leader -> world.admin.join(at, leader));
+            case BOOTSTRAP_WITHOUT ->
+                Stream.of(words.group(1).split(" and ", -1))
+                                .allMatch(name -> remedies.named(name).isEmpty())
+                        && world.setups.stream().allMatch(setup -> setup.held == null)
+                        && did(() -> world.setups.forEach(setup -> {
+                            setup.setList(Setup.list(world.setups));
+                            world.admin.restart(setup);
+                        }));
             case FIX_STORE -> at.bucket.down && did(() -> at.bucket.down = false);
             // With a store of its own, the machine is another cluster, and leaves the simulation.
             case OWN_STORE -> !terminal.leaders().isEmpty() && remedies.stop(List.of(at));
