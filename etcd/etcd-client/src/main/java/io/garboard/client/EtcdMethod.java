@@ -6,6 +6,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
 import com.google.protobuf.UnsafeByteOperations;
+import io.garboard.etcd.txn.TxnNesting;
 import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor;
 import io.grpc.protobuf.ProtoUtils;
@@ -108,8 +109,6 @@ record EtcdMethod<I extends MessageLite, O extends MessageLite>(
     O parse(byte[] message) throws InvalidProtocolBufferException {
         CodedInputStream in = UnsafeByteOperations.unsafeWrap(message).newCodedInput();
         in.enableAliasing(true);
-        O response = responses.parseFrom(in);
-        in.checkLastTagWas(0);
-        return response;
+        return TxnNesting.parseResponse(responses, in);
     }
 }

@@ -5,10 +5,12 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import com.google.protobuf.MessageLite;
 import io.garboard.core.row.ResponseBuffer;
+import io.garboard.etcd.txn.TxnNesting;
 import io.garboard.proxy.call.GrpcErrors;
 import io.garboard.proxy.call.HttpCall;
 import io.garboard.proxy.call.Methods.Method;
 import io.garboard.proxy.call.RowBuffer;
+import io.grpc.Status;
 import io.netty.buffer.ByteBuf;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -62,9 +64,10 @@ final class GrpcCall<I extends Message, O extends MessageLite> extends HttpCall<
         int sizeBytes = bytes.readableBytes();
         I message;
         try {
-            CodedInputStream input = CodedInputStream.newInstance(bytes.nioBuffer());
-            message = method.parser().parseFrom(input);
-            input.checkLastTagWas(0);
+            message = TxnNesting.parseRequest(method.parser(), CodedInputStream.newInstance(bytes.nioBuffer()));
+        } catch (TxnNesting.TooDeepException e) {
+            exchange.unreadable(Status.INVALID_ARGUMENT.withDescription(e.getMessage()));
+            return;
         } catch (InvalidProtocolBufferException e) {
             exchange.unreadable(method.isUnary() ? GrpcErrors.malformed() : GrpcErrors.malformedInStream());
             return;

@@ -15,6 +15,7 @@ import com.google.protobuf.Descriptors.OneofDescriptor;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import com.google.protobuf.UnsafeByteOperations;
+import io.garboard.etcd.txn.TxnNesting;
 import java.io.IOException;
 import java.io.InputStream;
 import java.math.BigDecimal;
@@ -49,9 +50,6 @@ final class JsonDecoder {
     private static final Pattern NUMBER =
             Pattern.compile("-?(0|[1-9][0-9]{0,40})([.][0-9]{1,40})?([eE][+-]?[0-9]{1,3})?");
 
-    /** Protobuf's nesting limit. A deeper message could be written to the WAL, but never parsed again. */
-    private static final int MAX_DEPTH = 100;
-
     private final JsonParser in;
 
     private JsonDecoder(JsonParser in) {
@@ -84,8 +82,10 @@ final class JsonDecoder {
     }
 
     private void object(Message.Builder message, int depth) throws IOException {
-        if (in.currentToken() != JsonToken.START_OBJECT || depth > MAX_DEPTH) {
+        if (in.currentToken() != JsonToken.START_OBJECT) {
             throw unexpectedToken();
+        } else if (depth > TxnNesting.MESSAGES_MAX) {
+            throw new TxnNesting.TooDeepException();
         }
         long seen = 0;
         while (in.nextToken() == JsonToken.FIELD_NAME) {

@@ -21,6 +21,7 @@ import io.garboard.etcd.rpc.RangeRequest;
 import io.garboard.etcd.rpc.TxnRequest;
 import io.garboard.etcd.rpc.WatchCreateRequest;
 import io.garboard.etcd.rpc.WatchGrpc;
+import io.garboard.etcd.txn.TxnNesting;
 import io.garboard.etcd.wire.WireProto;
 import io.garboard.proxy.call.ActiveCalls;
 import io.garboard.proxy.call.Methods;
@@ -233,13 +234,15 @@ final class JsonMessagesTest {
                 .hasMessageContaining("invalid value for uint64");
     }
 
-    /** What the log holds must be readable by Protobuf's own rules. */
+    /** What the log holds must be readable by every member. */
     @Test
     void messagesNestAsDeepAsOverGrpcAndNoDeeper() throws Exception {
-        TxnRequest deepest = decode(nested(50), TxnRequest.getDefaultInstance());
-        assertThat(TxnRequest.parseFrom(deepest.toByteString())).isEqualTo(deepest);
-        assertThatThrownBy(() -> decode(nested(51), TxnRequest.getDefaultInstance()))
-                .isInstanceOf(InvalidProtocolBufferException.class);
+        TxnRequest deepest = decode(nested(TxnNesting.LEVELS_MAX), TxnRequest.getDefaultInstance());
+        assertThat(TxnNesting.parseRequest(
+                        TxnRequest.parser(), deepest.toByteString().newCodedInput()))
+                .isEqualTo(deepest);
+        assertThatThrownBy(() -> decode(nested(TxnNesting.LEVELS_MAX + 1), TxnRequest.getDefaultInstance()))
+                .hasMessage(TxnNesting.TOO_DEEP);
     }
 
     @Test

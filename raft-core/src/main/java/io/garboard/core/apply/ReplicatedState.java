@@ -57,7 +57,7 @@ public final class ReplicatedState implements StateMachine {
 
     private static final Logger LOG = LoggerFactory.getLogger(ReplicatedState.class);
 
-    /** The nesting limit for decoding a command, which wraps a request that may use all of protobuf's 100 levels. */
+    /** The nesting limit for decoding a command, which wraps a request: see {@code TxnNesting}. */
     private static final int NESTED_MESSAGES_MAX = 200;
 
     /** How often to recheck a full write buffer while waiting for the backend to commit. */

@@ -23,6 +23,7 @@ import io.garboard.etcd.rpc.LeaseGrantRequest;
 import io.garboard.etcd.rpc.LeaseRevokeRequest;
 import io.garboard.etcd.rpc.PutRequest;
 import io.garboard.etcd.rpc.TxnRequest;
+import io.garboard.etcd.txn.TxnNesting;
 import java.io.IOException;
 import java.util.Base64;
 import java.util.List;
@@ -71,7 +72,7 @@ final class EtcdRequests {
         switch (field) {
             case 4 -> command.setPut(PutRequest.parseFrom(body));
             case 5 -> command.setDeleteRange(DeleteRangeRequest.parseFrom(body));
-            case 6 -> command.setTxn(TxnRequest.parseFrom(body));
+            case 6 -> command.setTxn(TxnNesting.parseRequest(TxnRequest.parser(), body.newCodedInput()));
             case 7 -> command.setCompaction(CompactionRequest.parseFrom(body));
             case 8 -> command.setLeaseGrant(LeaseGrantRequest.parseFrom(body));
             case 9 -> command.setLeaseRevoke(LeaseRevokeRequest.parseFrom(body));

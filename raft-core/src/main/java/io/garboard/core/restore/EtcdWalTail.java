@@ -14,6 +14,7 @@ import io.garboard.etcd.rpc.LeaseGrantRequest;
 import io.garboard.etcd.rpc.LeaseRevokeRequest;
 import io.garboard.etcd.rpc.RequestOp;
 import io.garboard.etcd.rpc.TxnRequest;
+import io.garboard.etcd.txn.TxnNesting;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -80,7 +81,7 @@ final class EtcdWalTail implements EtcdWal.EntryConsumer {
                             .addSuccess(
                                     RequestOp.newBuilder().setRequestDeleteRange(DeleteRangeRequest.parseFrom(body)))
                             .build());
-                case TXN -> add(TxnRequest.parseFrom(body));
+                case TXN -> add(TxnNesting.parseRequest(TxnRequest.parser(), body.newCodedInput()));
                 case LEASE_GRANT ->
                     leaseExists.put(LeaseGrantRequest.parseFrom(body).getID(), true);
                 case LEASE_REVOKE ->

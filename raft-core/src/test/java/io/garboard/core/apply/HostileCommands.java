@@ -14,6 +14,7 @@ import io.garboard.etcd.rpc.RangeRequest.SortOrder;
 import io.garboard.etcd.rpc.RangeRequest.SortTarget;
 import io.garboard.etcd.rpc.RequestOp;
 import io.garboard.etcd.rpc.TxnRequest;
+import io.garboard.etcd.txn.TxnNesting;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.SplittableRandom;
@@ -25,7 +26,7 @@ import java.util.SplittableRandom;
 final class HostileCommands {
 
     /** So many messages within each other are read from a client, the request itself not counted. */
-    private static final int MESSAGE_DEPTH_MAX = 100;
+    private static final int MESSAGE_DEPTH_MAX = TxnNesting.MESSAGES_MAX;
 
     private static final int KEYS = 60;
     private static final ByteString ALL = ByteString.copyFrom(new byte[1]);

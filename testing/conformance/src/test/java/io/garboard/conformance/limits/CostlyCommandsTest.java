@@ -22,6 +22,7 @@ import io.garboard.etcd.rpc.RangeRequest;
 import io.garboard.etcd.rpc.RangeResponse;
 import io.garboard.etcd.rpc.RequestOp;
 import io.garboard.etcd.rpc.TxnRequest;
+import io.garboard.etcd.txn.TxnNesting;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.util.ArrayList;
@@ -45,7 +46,7 @@ class CostlyCommandsTest {
     private static final ByteString VALUE = ByteString.copyFrom(new byte[1_000_000]);
     private static final int RANGES = 100;
     private static final int COPIES = 1_000;
-    private static final int NESTED = 50;
+    private static final int NESTED = TxnNesting.LEVELS_MAX;
     private static final String TOO_DEEP = "Protocol message had too many levels of nesting.  May be malicious."
             + "  Use setRecursionLimit() to increase the recursion depth limit.";
 
@@ -80,7 +81,7 @@ class CostlyCommandsTest {
             assertThatThrownBy(() -> client.kv().txn(rangesAndAPut()))
                     .isInstanceOfSatisfying(StatusRuntimeException.class, e -> assertIsTooLarge(e.getStatus()));
             assertThat(get(other, "new").getCount()).isEqualTo(1);
-            // The answer has a header at its very bottom, and so one message more than this client reads.
+            // The answer is nested deeper than this client reads.
             Throwable tooDeep = catchThrowable(() -> client.kv().txn(nested()));
             Insist.unlessTimedOut(Status.fromThrowable(tooDeep));
             assertThat(tooDeep).hasRootCauseMessage(TOO_DEEP);
@@ -193,7 +194,7 @@ class CostlyCommandsTest {
         return txn.addSuccess(RequestOp.newBuilder().setRequestPut(put("new"))).build();
     }
 
-    /** As deep as protobuf reads a request. */
+    /** As deep as a request may be. */
     private static TxnRequest nested() {
         TxnRequest txn = TxnRequest.newBuilder()
                 .addSuccess(RequestOp.newBuilder().setRequestPut(put("nested")))
