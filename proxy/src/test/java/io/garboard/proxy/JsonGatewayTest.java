@@ -301,4 +301,25 @@ final class JsonGatewayTest {
                     .isEqualTo(200);
         }
     }
+
+    /** The connection's buffer is that of a 256 MiB container. */
+    @ParameterizedTest
+    @CsvSource({
+        "1572830, '\"revision\"'",
+        "1600000, request is too large",
+        "3000000, larger than max",
+        "5000000, larger than max"
+    })
+    void aLargePutIsNeverToldToRetry(int valueBytes, String response) throws Exception {
+        try (RunningProxy small = new RunningProxy(
+                config -> config.connections(new ConnectionLimits(100, 60_000, 4_000_000, 16_000_000)))) {
+            String value = Base64.getEncoder().encodeToString(new byte[valueBytes]);
+            assertThat(post(
+                                    small,
+                                    "/v3/kv/put",
+                                    "{" + " ".repeat(100) + "\"key\":\"aw==\",\"value\":\"" + value + "\"}")
+                            .body())
+                    .contains(response);
+        }
+    }
 }

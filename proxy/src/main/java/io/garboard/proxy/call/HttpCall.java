@@ -128,6 +128,16 @@ public abstract class HttpCall<I extends Message, O extends MessageLite>
     /** Called when a message was requested, but the body has ended without a complete one. */
     protected abstract void endOfBody();
 
+    /** Returns the size of the partly received message: as declared, or else so far. 0 if there is none. */
+    protected long pendingBytes() {
+        return reader.awaitedBytes();
+    }
+
+    /** Returns the limit on {@link #pendingBytes}, unless the reader enforces it from the start. */
+    protected int pendingBytesMax() {
+        return Integer.MAX_VALUE;
+    }
+
     protected final void receive(I message, int sizeBytes) {
         wanted--;
         if (readsOneMessage) {
@@ -272,11 +282,20 @@ public abstract class HttpCall<I extends Message, O extends MessageLite>
         }
         int kept = reader.keptBytes();
         long now = upload == null ? kept : 0;
+        long limit = start.connection().maxBytes();
+        if (now > limit && pendingBytes() > 0 && pendingBytes() <= limit) {
+            // A buffer grows by doubling. Its spare room must not shut out a request that fits.
+            now = limit;
+        }
         if (now < heldBytes) {
             start.connection().release(heldBytes - now);
         } else if (now > heldBytes && !start.connection().hold(now - heldBytes)) {
-            // Ending the call releases the buffered bytes.
-            exchange.end(GrpcErrors.status(EtcdError.TOO_MANY_REQUESTS));
+            // Ending the call releases the buffered bytes. A request that can never fit is not told to retry.
+            int mostBytes = (int) Math.min(limit, pendingBytesMax());
+            exchange.end(
+                    pendingBytes() > mostBytes
+                            ? GrpcErrors.messageTooLarge(pendingBytes(), mostBytes)
+                            : GrpcErrors.status(EtcdError.TOO_MANY_REQUESTS));
             return;
         }
         heldBytes = now;

@@ -1,6 +1,7 @@
 package io.garboard.proxy.json;
 
 import com.fasterxml.jackson.core.JsonGenerator;
+import com.google.common.primitives.Longs;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
@@ -67,15 +68,23 @@ final class JsonCall<I extends Message, O extends MessageLite> extends HttpCall<
             take(value);
             return true;
         }
-        if (values.unfinishedBytes() > maxValueBytes()) {
-            exchange.end(GrpcErrors.messageTooLarge(values.unfinishedBytes(), maxValueBytes()));
+        if (values.unfinishedBytes() > pendingBytesMax()) {
+            exchange.end(GrpcErrors.messageTooLarge(values.unfinishedBytes(), pendingBytesMax()));
             return true;
         }
         return false;
     }
 
+    @Override
+    protected long pendingBytes() {
+        String header = method.clientSendsOneMessage() ? start.stream().header("content-length") : null;
+        Long declared = header == null ? null : Longs.tryParse(header);
+        return declared == null ? values.unfinishedBytes() : declared;
+    }
+
     /** Returns the limit on a request's JSON text. Base64 adds a third; the rest is for field names and white space. */
-    private int maxValueBytes() {
+    @Override
+    protected int pendingBytesMax() {
         return (int) Math.min(Integer.MAX_VALUE, 2L * maxMessageBytes);
     }
 

@@ -166,6 +166,11 @@ public final class ClientConnection implements ResponseRoom {
         return known;
     }
 
+    /** Returns the most request bytes that {@link #hold} ever accepts. */
+    public long maxBytes() {
+        return maxBytes;
+    }
+
     public CallQueue.Slot newSlot() {
         return calls.new Slot();
     }
