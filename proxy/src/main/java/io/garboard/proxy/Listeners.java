@@ -10,7 +10,6 @@ import io.garboard.proxy.console.ConsolePages;
 import io.garboard.proxy.grpc.GrpcService;
 import io.garboard.proxy.http.ErrorPages;
 import io.garboard.proxy.http.HttpEndpoints;
-import io.garboard.proxy.http.HttpResponses;
 import io.garboard.proxy.json.JsonGateway;
 import io.garboard.proxy.tls.ReloadingTls;
 import io.garboard.proxy.transport.EventLoops;
@@ -43,6 +42,7 @@ final class Listeners {
     /** The stream limit of a metrics connection. Scrapers and probes send one request at a time. */
     private static final long METRICS_STREAMS_MAX = 16;
 
+    private final ErrorPages errorPages = new ErrorPages();
     private final ProxyConfig config;
     private final GrpcService grpc;
     private final @Nullable JsonGateway gateway;
@@ -115,7 +115,7 @@ final class Listeners {
                 if (!separateHttp) {
                     installHttp(server);
                 }
-                server.serviceUnder("/", (ctx, request) -> HttpResponses.notFound());
+                server.serviceUnder("/", (ctx, request) -> errorPages.notFound(ctx));
             });
             httpUrls = open(config.httpUrls(), config.limits(), clients, FrameService.NONE, this::installHttp);
             consoleUrls = open(
@@ -164,7 +164,7 @@ final class Listeners {
                 .bossGroupFactory(name -> EventLoops.acceptor(name, connections::addListeningSocket))
                 // Discard Armeria's own meters: etcd's metrics replace them.
                 .meterRegistry(new CompositeMeterRegistry())
-                .errorHandler(new ErrorPages());
+                .errorHandler(errorPages);
         new TransportSettings(limits, config.keepalive(), connections, streams).configure(builder);
         if (tls != null && urls.stream().anyMatch(url -> url.scheme().isTls())) {
             tls.configure(builder);

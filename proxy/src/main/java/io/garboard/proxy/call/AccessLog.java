@@ -9,6 +9,7 @@ import io.garboard.core.service.Member;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.task.ProcessThreads;
 import io.grpc.Status;
+import java.util.EnumMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Executor;
@@ -19,7 +20,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.spi.LoggingEventBuilder;
 
-/** Logs the administrative calls in {@link #AUDITED}, failed logins and denials, with the caller. Thread-safe. */
+/** Logs the administrative calls in {@link #AUDITED}, failed logins, denials and refusals for a {@link Limit}, with the caller. Thread-safe. */
 final class AccessLog {
 
     private static final Logger LOG = LoggerFactory.getLogger(AccessLog.class);
@@ -59,6 +60,7 @@ final class AccessLog {
     private final Failures logins;
     private final Failures denials;
     private final Failures changes;
+    private final Map<Limit, Failures> limits = new EnumMap<>(Limit.class);
 
     AccessLog(Member member) {
         this(member, ProcessThreads.delayed(WINDOW_SECONDS, TimeUnit.SECONDS));
@@ -71,6 +73,9 @@ final class AccessLog {
         this.logins = new Failures("login failed", afterWindow);
         this.denials = new Failures("access denied", afterWindow);
         this.changes = new Failures("administration failed, or its outcome is unknown", afterWindow);
+        for (Limit limit : Limit.values()) {
+            limits.put(limit, new Failures(limit.advice, afterWindow));
+        }
     }
 
     static boolean isAudited(String method) {
@@ -93,7 +98,10 @@ final class AccessLog {
         if (status.getCode() == Status.Code.PERMISSION_DENIED || isDenial(status.getDescription())) {
             denials.log(method, context, audited, status);
         } else if (audited == null) {
-            return;
+            Failures refusals = limits.get(Limit.of(status.getDescription()));
+            if (refusals != null) {
+                refusals.log(method, context, null, status);
+            }
         } else if (WatchResumption.isAuthenticate(method)) {
             if (!NOT_REJECTED.contains(status.getCode())) {
                 logins.log(method, context, audited, status);

@@ -201,12 +201,16 @@ public abstract class Exchange<I extends MessageLite, O extends MessageLite> {
         }
     }
 
-    /** Records in the access log that the server canceled a watcher, if the reason is denied access. */
+    /** Records in the access log that the server canceled a watcher, if the reason is denied access or a limit. */
     protected final void auditCancellation(String reason) {
         if (AccessLog.isDenial(reason)) {
             opening.calls()
                     .access
                     .ended(opening.name(), context, null, Status.PERMISSION_DENIED.withDescription(reason));
+        } else if (Limit.of(reason) != null) {
+            opening.calls()
+                    .access
+                    .ended(opening.name(), context, null, Status.RESOURCE_EXHAUSTED.withDescription(reason));
         }
     }
 

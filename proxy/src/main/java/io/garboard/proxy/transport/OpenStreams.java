@@ -1,5 +1,6 @@
 package io.garboard.proxy.transport;
 
+import com.google.common.util.concurrent.RateLimiter;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http2.Http2Connection;
 import io.netty.handler.codec.http2.Http2ConnectionAdapter;
@@ -10,12 +11,17 @@ import io.netty.handler.codec.http2.Http2LocalFlowController;
 import io.netty.handler.codec.http2.Http2Stream;
 import java.util.ArrayList;
 import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Tracks the streams of one HTTP/2 connection: checks the stream limits, counts unread bytes, and closes streams in
  * batches. Confined to an event loop, except for {@link #hasNoStreams}.
  */
 final class OpenStreams extends Http2ConnectionAdapter {
+
+    private static final Logger LOG = LoggerFactory.getLogger(OpenStreams.class);
+    private static final RateLimiter ONCE_PER_MINUTE = RateLimiter.create(1.0 / 60);
 
     /** The streams per connection that are exempt from the global limit. Counts are reported in steps of this size. */
     private static final int FEW_STREAMS = 64;
@@ -72,7 +78,15 @@ final class OpenStreams extends Http2ConnectionAdapter {
 
     boolean isTooMany() {
         int open = connection.numActiveStreams();
-        return open > max || (open > FEW_STREAMS && connections.isTooManyStreams(open));
+        boolean isTooMany = open > max || (open > FEW_STREAMS && connections.isTooManyStreams(open));
+        if (isTooMany && ONCE_PER_MINUTE.tryAcquire()) {
+            LOG.atWarn()
+                    .addKeyValue("client", ctx.channel().remoteAddress())
+                    .addKeyValue("streams", open)
+                    .log("a connection has too many streams: check its client for a leak, or raise "
+                            + (open > max ? "--max-concurrent-streams" : "the memory limit"));
+        }
+        return isTooMany;
     }
 
     /**
