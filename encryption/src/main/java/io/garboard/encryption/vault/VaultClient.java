@@ -105,7 +105,8 @@ final class VaultClient {
         try {
             return pending.get(timeoutMillis, TimeUnit.MILLISECONDS);
         } catch (ExecutionException e) {
-            throw new KeyServiceException(UNAVAILABLE, name() + " is unreachable: " + e.getCause(), e);
+            throw new KeyServiceException(
+                    UNAVAILABLE, name() + " is unreachable: " + CaFile.advice(e) + e.getCause(), e);
         } catch (TimeoutException e) {
             throw new KeyServiceException(UNAVAILABLE, name() + " timed out after " + timeoutMillis + " ms", e);
         } catch (InterruptedException e) {

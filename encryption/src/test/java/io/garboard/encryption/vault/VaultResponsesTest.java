@@ -156,7 +156,9 @@ final class VaultResponsesTest {
 
     @Test
     void aServerThatIsNotTrustedIsNotSpokenTo() throws Exception {
-        assertFails(Kind.UNAVAILABLE, () -> open(Map.of("caFile", "")).check());
+        assertThat(assertFails(
+                        Kind.UNAVAILABLE, () -> open(Map.of("caFile", "")).check()))
+                .hasMessageContaining("Set caFile");
         assertThat(vault.requests()).isEmpty();
         Path empty = Files.writeString(directory.resolve("empty.pem"), "");
         assertThat(assertFails(Kind.REFUSED, () -> open(Map.of("caFile", empty.toString()))

@@ -6,9 +6,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
+import java.security.cert.CertPathBuilderException;
+import java.security.cert.CertPathValidatorException;
+import java.security.cert.CertPathValidatorException.BasicReason;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
+import java.security.cert.PKIXReason;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
@@ -37,5 +41,18 @@ public final class CaFile {
         SSLContext context = SSLContext.getInstance("TLS");
         context.init(null, trustManagers(file), null);
         return context;
+    }
+
+    /** Returns a sentence to put before an HTTPS client's error if the server's CA is not trusted, and else "". */
+    public static String advice(Throwable failure) {
+        for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+            if (cause instanceof CertPathBuilderException
+                    || (cause instanceof CertPathValidatorException invalid
+                            && (invalid.getReason() == PKIXReason.NO_TRUST_ANCHOR
+                                    || invalid.getReason() == BasicReason.INVALID_SIGNATURE))) {
+                return "its certificate is from a CA that is not trusted. Set caFile to that CA's PEM file, and restart: ";
+            }
+        }
+        return "";
     }
 }

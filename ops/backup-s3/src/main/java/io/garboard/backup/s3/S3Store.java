@@ -1,5 +1,6 @@
 package io.garboard.backup.s3;
 
+import io.garboard.config.CaFile;
 import io.garboard.spi.backup.ArchivedFileException;
 import io.garboard.spi.backup.BackupStore;
 import java.io.IOException;
@@ -18,10 +19,12 @@ import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.InvalidObjectStateException;
 import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
 import software.amazon.awssdk.services.s3.model.NoSuchKeyException;
+import software.amazon.awssdk.services.s3.model.S3Exception;
 import software.amazon.awssdk.services.s3.model.S3Object;
 
 /** A backup store in an S3 bucket. An object's key is the prefix followed by the file name. Thread-safe. */
-record S3Store(RegionalClient s3, String bucket, String prefix, UploadEncryption encryption) implements BackupStore {
+record S3Store(RegionalClient s3, String bucket, String prefix, UploadEncryption encryption, NoOverwrite noOverwrite)
+        implements BackupStore {
 
     /** Runs an S3 request, and converts its failure to an IOException that names the bucket and {@code what}. */
     <T> T call(String what, Function<S3Client, T> request) throws IOException {
@@ -36,7 +39,29 @@ record S3Store(RegionalClient s3, String bucket, String prefix, UploadEncryption
             throw new ArchivedFileException("S3 bucket " + bucket + ": " + what
                     + ": the object is archived; retrieve it with 'aws s3api restore-object'");
         } catch (SdkException | UncheckedIOException e) {
-            throw new IOException("S3 bucket " + bucket + ": " + what + ": " + e.getMessage(), e);
+            throw new IOException("S3 bucket " + bucket + ": " + what + ": " + explain(e), e);
+        }
+    }
+
+    private static String explain(RuntimeException failure) {
+        String text = String.valueOf(failure.getMessage());
+        // The SDK would list every source of credentials, and ask for a module on the class path.
+        return text.contains("To use Sso")
+                ? "profiles of 'aws sso login' are not supported: put the output of"
+                        + " 'aws configure export-credentials --profile NAME --format env' into the environment"
+                : CaFile.advice(failure) + text;
+    }
+
+    /** Like {@link #call}, but does nothing if the server responds with the error code {@code absent}. */
+    void remove(String what, String absent, Function<S3Client, ?> request) throws IOException {
+        try {
+            var unused = call(what, request);
+        } catch (IOException e) {
+            if (!(e.getCause() instanceof S3Exception error
+                    && error.awsErrorDetails() != null
+                    && absent.equals(error.awsErrorDetails().errorCode()))) {
+                throw e;
+            }
         }
     }
 
@@ -184,8 +209,10 @@ record S3Store(RegionalClient s3, String bucket, String prefix, UploadEncryption
 
     @Override
     public void delete(String name) throws IOException {
-        var unused = call(
+        // Google's server reports a missing object, unlike Amazon's.
+        remove(
                 name + " cannot be deleted",
+                "NoSuchKey",
                 client -> client.deleteObject(request -> request.bucket(bucket).key(key(name))));
     }
 

@@ -87,7 +87,11 @@ public final class S3StoreProvider implements BackupStoreProvider {
         String prefix = options.getOrDefault(PREFIX, "");
         UploadEncryption encryption = UploadEncryption.of(options);
         return new S3Store(
-                client(options), bucket, prefix.isEmpty() || prefix.endsWith("/") ? prefix : prefix + "/", encryption);
+                client(options),
+                bucket,
+                prefix.isEmpty() || prefix.endsWith("/") ? prefix : prefix + "/",
+                encryption,
+                new NoOverwrite());
     }
 
     private RegionalClient client(Map<String, String> options) throws IOException {

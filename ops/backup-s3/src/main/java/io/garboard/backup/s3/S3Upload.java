@@ -125,25 +125,37 @@ final class S3Upload extends BackupStore.NewFile {
     @Override
     public void commit() throws IOException {
         if (uploadId == null) {
-            var unused = store.call(
-                    key + " failed to upload",
-                    client -> client.putObject(
-                            request -> request.bucket(store.bucket())
-                                    .key(key)
-                                    .serverSideEncryption(store.encryption().algorithm())
-                                    .ssekmsKeyId(store.encryption().kmsKeyId())
-                                    .contentMD5(md5())
-                                    .checksumCRC32(crc32()),
-                            content()));
+            var unused = store.call(key + " failed to upload", client -> store.noOverwrite()
+                    .create(
+                            client,
+                            store.bucket(),
+                            key,
+                            condition -> client.putObject(
+                                    request -> request.bucket(store.bucket())
+                                            .key(key)
+                                            .ifNoneMatch(condition)
+                                            .serverSideEncryption(
+                                                    store.encryption().algorithm())
+                                            .ssekmsKeyId(store.encryption().kmsKeyId())
+                                            .contentMD5(md5())
+                                            .checksumCRC32(crc32()),
+                                    content())));
             return;
         }
         sendPart();
         String id = uploadId;
-        var unused = store.call(
-                key + " failed to finish uploading",
-                client -> client.completeMultipartUpload(request ->
-                        request.bucket(store.bucket()).key(key).uploadId(id).multipartUpload(all -> all.parts(parts))));
-        uploadId = null;
+        var completed = store.call(key + " failed to finish uploading", client -> store.noOverwrite()
+                .create(
+                        client,
+                        store.bucket(),
+                        key,
+                        condition -> client.completeMultipartUpload(request -> request.bucket(store.bucket())
+                                .key(key)
+                                .uploadId(id)
+                                .ifNoneMatch(condition)
+                                .multipartUpload(all -> all.parts(parts)))));
+        // If the object existed, closing discards the parts.
+        uploadId = completed == null ? id : null;
     }
 
     @Override
@@ -151,8 +163,9 @@ final class S3Upload extends BackupStore.NewFile {
         String id = uploadId;
         if (id != null) {
             uploadId = null;
-            var unused = store.call(
+            store.remove(
                     key + " failed to abort its multipart upload",
+                    "NoSuchUpload",
                     client -> client.abortMultipartUpload(
                             request -> request.bucket(store.bucket()).key(key).uploadId(id)));
         }

@@ -1,6 +1,7 @@
 package io.garboard.backup.s3;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.garboard.spi.backup.BackupStore;
 import java.nio.file.Files;
@@ -38,6 +39,23 @@ class DefaultCredentialsTest {
             assertThat(signatures)
                     .map(signature -> signature.contains("Credential=pod/"))
                     .containsExactly(false, true);
+        } finally {
+            System.setProperties(original);
+        }
+    }
+
+    @Test
+    void aSingleSignOnProfileIsRefusedWithAWayOut(@TempDir Path directory) throws Exception {
+        Properties original = (Properties) System.getProperties().clone();
+        System.setProperty("aws.disableEc2Metadata", "true");
+        String profile =
+                "[profile work]\nsso_start_url=http://127.0.0.1\nsso_region=none\nsso_account_id=0\nsso_role_name=a\n";
+        System.setProperty(
+                "aws.configFile",
+                Files.writeString(directory.resolve("config"), profile).toString());
+        try (ScriptedServer server = new ScriptedServer(exchange -> exchange.respond(204, "x", 0, ""));
+                BackupStore store = server.openStore(directory, Map.of("credentialsFile", "", "profile", "work"))) {
+            assertThatThrownBy(() -> store.delete("a")).hasMessageContaining("aws configure export-credentials");
         } finally {
             System.setProperties(original);
         }

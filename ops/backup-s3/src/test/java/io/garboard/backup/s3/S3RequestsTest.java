@@ -223,4 +223,14 @@ final class S3RequestsTest {
                     .hasMessageContaining("kmsKeyId");
         }
     }
+
+    @Test
+    void aMissingObjectCountsAsDeletedButAMissingBucketDoesNot() throws Exception {
+        try (ScriptedServer server = new ScriptedServer(exchange -> refuse(
+                        exchange, 404, exchange.head().get(0).contains("/gone") ? "NoSuchKey" : "NoSuchBucket"));
+                BackupStore store = server.openStore(directory, Map.of())) {
+            store.delete("gone");
+            assertThatThrownBy(() -> store.delete("a")).hasMessageContaining("NoSuchBucket");
+        }
+    }
 }

@@ -175,7 +175,7 @@ class S3StoreTest extends BackupStoreTck {
             Map<String, String> options = options();
             options.put("endpoint", secure.endpoint().toString());
             try (BackupStore store = new S3StoreProvider().open(options)) {
-                assertThatThrownBy(store::list).isInstanceOf(IOException.class);
+                assertThatThrownBy(store::list).isInstanceOf(IOException.class).hasMessageContaining("Set caFile");
             }
             options.put("caFile", certificate.toString());
             try (BackupStore store = new S3StoreProvider().open(options)) {
