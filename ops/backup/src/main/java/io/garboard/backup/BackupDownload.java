@@ -51,7 +51,7 @@ final class BackupDownload implements AutoCloseable {
         Fetched open(String name, InputStream content) throws IOException;
     }
 
-    private final ChainCheck chainCheck = new ChainCheck();
+    private final ChainCheck chainCheck;
 
     private final BackupStore store;
     private final Opener opener;
@@ -70,6 +70,7 @@ final class BackupDownload implements AutoCloseable {
     BackupDownload(BackupStore store, List<BackupFile> chain, Opener opener) throws IOException {
         this.opener = opener;
         this.store = store;
+        this.chainCheck = new ChainCheck(store);
         this.rest = new ArrayDeque<>(chain);
         this.files = chain.size();
         this.sizes = Evidence.callOrOutage(() -> StoreListing.sizes(store, chain));

@@ -90,7 +90,7 @@ public final class BackupListing {
                 try {
                     keys.add(encrypted.keyOf(file.name()));
                 } catch (IOException e) {
-                    warnings.accept(String.valueOf(new UnreadableBackupException(file, e).getMessage()));
+                    warnings.accept(String.valueOf(new UnreadableBackupException(store, file, e).getMessage()));
                 }
             }
         }

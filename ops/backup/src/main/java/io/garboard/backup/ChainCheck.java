@@ -5,26 +5,35 @@ import io.garboard.core.backup.LineageStore;
 import io.garboard.core.command.BackupLineage;
 import io.garboard.core.command.BackupTimeline;
 import io.garboard.core.restore.SavedState;
+import io.garboard.spi.backup.BackupStore;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /** Checks each file of a backup chain against its name and the previous file, as far as its format allows. */
 final class ChainCheck {
+    private final BackupStore store;
     private @Nullable BackupFile parent;
     private ByteString parentSha256 = ByteString.EMPTY;
+
+    ChainCheck(BackupStore store) {
+        this.store = store;
+    }
 
     /** Checks the chain's next file, and throws {@link UnreadableBackupException} if it does not fit. */
     void accept(BackupFile file, SavedState state, ByteString sha256) throws IOException {
         if (!file.isFormat2() && state.appliedIndex() != file.index()) {
-            throw new UnreadableBackupException(file, "its content has Raft index " + state.appliedIndex());
+            throw new UnreadableBackupException(store, file, "its content has Raft index " + state.appliedIndex());
         }
         if (file.isMarked()) {
             BackupLineage lineage = state.lineage();
             if (!Timeline.latest(lineage).equals(file.timeline())) {
-                throw new UnreadableBackupException(file, "its content belongs to another timeline");
+                throw new UnreadableBackupException(store, file, "its content belongs to another timeline");
             }
             if (parent != null && !descends(file, lineage, parent)) {
-                throw new UnreadableBackupException(file, "its content does not descend from " + parent.name());
+                throw new UnreadableBackupException(
+                        store,
+                        file,
+                        "its content does not descend from " + EncryptedStore.storedName(store, parent.name()));
             }
         }
         parent = file;

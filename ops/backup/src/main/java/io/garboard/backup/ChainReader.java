@@ -129,7 +129,7 @@ public final class ChainReader {
                 try (SavedState state = download.next()) {
                     long revision = state.check().revision();
                     if (revision > file.revision()) {
-                        throw new UnreadableBackupException(file, "its content has revision " + revision);
+                        throw new UnreadableBackupException(store, file, "its content has revision " + revision);
                     }
                     states.add(state.encryption());
                 }

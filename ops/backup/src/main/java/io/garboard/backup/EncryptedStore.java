@@ -89,6 +89,11 @@ public final class EncryptedStore implements BackupStore {
         return isEncrypted(file) ? file.name().substring(0, file.name().length() - SUFFIX.length()) : file.name();
     }
 
+    /** Returns the name that an operator finds in the store for a file written through it. */
+    public static String storedName(BackupStore store, String name) {
+        return store instanceof EncryptedStore ? name + SUFFIX : name;
+    }
+
     /** Returns the store that lists both encrypted and unencrypted files, under their stored names. */
     static BackupStore underlying(BackupStore store) {
         return store instanceof EncryptedStore encrypted ? encrypted.store : store;

@@ -107,19 +107,19 @@ public final class Evidence {
     private static IOException classifyFailure(
             BackupStore store, BackupFile owner, Transfer transfer, IOException failure) throws OutageException {
         if (failure instanceof MissingKeyException) {
-            return new UnreadableBackupException(owner, failure);
+            return new UnreadableBackupException(store, owner, failure);
         }
         long arrivedBytes = transfer.drain();
         OptionalLong listedBytes = callOrOutage(() -> StoreListing.size(store, transfer.name));
         // A completely empty store is probably an unmounted volume, so it does not prove that the file is lost.
         if (listedBytes.isEmpty() && !callOrOutage(() -> StoreListing.isEmpty(store))) {
-            return new UnreadableBackupException(owner, "it is missing");
+            return new UnreadableBackupException(store, owner, "it is missing");
         }
         if (transfer.failure == null && arrivedBytes == listedBytes.orElse(-1)) {
-            return new UnreadableBackupException(owner, failure);
+            return new UnreadableBackupException(store, owner, failure);
         }
         return new OutageException(
-                "cannot download backup file " + transfer.name + ": "
+                "cannot download backup file " + EncryptedStore.storedName(store, transfer.name) + ": "
                         + (transfer.failure == null
                                 ? "the transfer ended after " + arrivedBytes + " bytes"
                                 : UnreadableBackupException.reason(transfer.failure))

@@ -184,7 +184,7 @@ final class FullBackup {
             }
             lastSaved =
                     new Saved(file, RestoredEncryption.neededKeys(state.info().encryption()));
-            LOG.info("backup: full backup saved: file={}", file.name());
+            LOG.info("backup: full backup saved: file={}", EncryptedStore.storedName(store, file.name()));
             return file;
         }
     }

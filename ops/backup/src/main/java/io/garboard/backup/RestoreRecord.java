@@ -4,6 +4,7 @@ import io.garboard.config.ErrorText;
 import io.garboard.core.command.BackupTimeline;
 import io.garboard.spi.backup.BackupStore;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -38,6 +39,17 @@ public record RestoreRecord(long revision, String id) {
 
     public String name() {
         return "restored_r" + revision + (id.isEmpty() ? "" : "_id-" + id);
+    }
+
+    /** Returns this record's files as the store names them, which depends on {@code keyService} at the restore. */
+    public List<String> storedNames(BackupStore store) throws IOException {
+        List<String> names = new ArrayList<>();
+        StoreListing.forEach(EncryptedStore.underlying(store), "restored_", name() + StoreListing.END, file -> {
+            if (EncryptedStore.plainName(file).equals(name())) {
+                names.add(file.name());
+            }
+        });
+        return names;
     }
 
     /**
@@ -77,7 +89,10 @@ public record RestoreRecord(long revision, String id) {
         } catch (IOException e) {
             // A store that forbids deletion can still be restored from.
             LoggerFactory.getLogger(RestoreRecord.class)
-                    .warn("cannot delete the empty file {}: {}", name, ErrorText.of(e));
+                    .warn(
+                            "cannot delete the empty file {}: {}",
+                            EncryptedStore.storedName(store, name),
+                            ErrorText.of(e));
         }
     }
 }

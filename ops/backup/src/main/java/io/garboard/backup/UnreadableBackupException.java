@@ -1,5 +1,6 @@
 package io.garboard.backup;
 
+import io.garboard.spi.backup.BackupStore;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
@@ -13,12 +14,20 @@ public final class UnreadableBackupException extends IOException {
     private final transient BackupFile file;
 
     UnreadableBackupException(BackupFile file, String reason) {
-        super("cannot read backup file " + file.name() + ": " + reason);
+        this(file, file.name(), reason);
+    }
+
+    UnreadableBackupException(BackupStore store, BackupFile file, String reason) {
+        this(file, EncryptedStore.storedName(store, file.name()), reason);
+    }
+
+    private UnreadableBackupException(BackupFile file, String name, String reason) {
+        super("cannot read backup file " + name + ": " + reason);
         this.file = file;
     }
 
-    UnreadableBackupException(BackupFile file, IOException cause) {
-        this(file, reason(cause));
+    UnreadableBackupException(BackupStore store, BackupFile file, IOException cause) {
+        this(store, file, reason(cause));
         initCause(cause);
     }
 

@@ -19,6 +19,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Arrays;
 import java.util.Map;
@@ -121,6 +122,22 @@ class EncryptedStoreTest extends BackupStoreTck {
                     .hasMessageContaining("local");
             save(store, "b");
             assertThat(read(store, "b")).isEqualTo(CONTENT);
+        }
+    }
+
+    @Test
+    void adviceNamesFilesAsTheStoreHasThem() throws IOException {
+        RestoreRecord plain = new RestoreRecord(2, "");
+        RestoreRecord encrypted = new RestoreRecord(20, "a");
+        try (BackupStore store = open()) {
+            plain.writeTo(inner);
+            encrypted.writeTo(store);
+
+            assertThat(plain.storedNames(store)).containsExactly("restored_r2");
+            assertThat(encrypted.storedNames(store)).containsExactly("restored_r20_id-a.aes");
+            BackupFile absent = new BackupFile(Instant.EPOCH, 1, 0, new BackupFile.LineageLabel(1, Instant.EPOCH), 0);
+            assertThatThrownBy(() -> Evidence.read(store, absent, InputStream::read))
+                    .hasMessageEndingWith(".db.gz.aes: it is missing");
         }
     }
 }

@@ -3,6 +3,7 @@ package io.garboard.server.wiring;
 import io.garboard.backup.BackupConfig;
 import io.garboard.backup.BackupProviders;
 import io.garboard.backup.BackupTask;
+import io.garboard.backup.EncryptedStore;
 import io.garboard.backup.PendingEncryption;
 import io.garboard.backup.SavedMember;
 import io.garboard.core.datadir.BackendOpener;
@@ -241,10 +242,10 @@ final class BackupWiring implements AutoCloseable {
     /** Saves a full backup now, and returns a message with its name. */
     String backUpNow() throws IOException, InterruptedException {
         BackupTask running = task;
-        if (running == null) {
+        if (running == null || store == null) {
             throw new IOException("this member keeps no backups: it was started without --backup-config");
         }
-        return "saved: " + running.saveNow().name();
+        return "saved: " + EncryptedStore.storedName(store, running.saveNow().name());
     }
 
     void check(boolean selfManaged, Supplier<String> writersFull, Consumer<Problem> found) {

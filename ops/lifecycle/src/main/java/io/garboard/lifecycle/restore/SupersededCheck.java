@@ -66,13 +66,15 @@ final class SupersededCheck {
     /** Checks whether one of these restores has replaced the data. Has no timeout, since the data is in doubt. */
     private @Nullable Waiting verdict(List<RestoreRecord> ahead) throws IOException, InterruptedException {
         try {
-            return RestoreRecord.superseding(store, member, ahead)
-                    .map(record -> new Waiting(
+            RestoreRecord record =
+                    RestoreRecord.superseding(store, member, ahead).orElse(null);
+            return record == null
+                    ? null
+                    : new Waiting(
                                     Waiting.Reason.SUPERSEDED,
                                     "a restore has replaced this data, as after a start without the volume, and clients have seen revision "
                                             + record.revision())
-                            .then(Action.SERVE_BACKUP, record.name()))
-                    .orElse(null);
+                            .then(Action.SERVE_BACKUP, String.join(" and ", record.storedNames(store)));
         } catch (IOException e) {
             throw new Backups.InDoubtException(
                     "a restore may have replaced this data, and the backup store cannot be listed: " + ErrorText.of(e),
