@@ -2,6 +2,7 @@ package io.garboard.server.command;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.garboard.backup.BackupConfig;
 import io.garboard.backup.BackupFile;
 import io.garboard.backup.BackupListing;
@@ -30,7 +31,6 @@ import io.garboard.spi.backup.BackupStore;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -257,19 +257,20 @@ final class BackupCommand {
             description = "Take a full backup and wait until it is stored. Give the endpoints of all members: only"
                     + " one of them takes backups.")
     void now(@Mixin Output output, @Mixin MemberConnection member) throws IOException {
-        List<String> refusals = new ArrayList<>();
-        for (String endpoint : member.endpoints()) {
-            try (MemberClient client = member.open(endpoint)) {
-                String saved = output.await(() -> client.text(BackupRequests.NOW));
-                output.result(
-                        saved,
-                        Output.object().put("endpoint", endpoint).put("file", saved.replaceFirst("^saved: ", "")));
-                return;
-            } catch (IOException e) {
-                refusals.add(endpoint + ": " + ErrorText.of(e));
-            }
-        }
-        throw new IOException(String.join("; ", refusals));
+        List<String> endpoints = member.endpoints();
+        BackupWriterSearch.Saved saved = output.await(() -> BackupWriterSearch.run(
+                endpoints,
+                endpoint -> {
+                    try (MemberClient client = member.open(endpoint)) {
+                        return client.text(BackupRequests.NOW);
+                    }
+                },
+                () -> Uninterruptibles.sleepUninterruptibly(BackupWriterSearch.PAUSE)));
+        output.result(
+                saved.text(),
+                Output.object()
+                        .put("endpoint", saved.endpoint())
+                        .put("file", saved.text().replaceFirst("^saved: ", "")));
     }
 
     @Command(description = "Download and verify the files needed to restore the latest revision.")
