@@ -455,4 +455,20 @@ class PlanTest {
         assertThatThrownBy(() -> Search.run(sources, SHOP, new Point.BeforeDeletion(), spool))
                 .hasMessageContaining("--to-revision");
     }
+
+    @Test
+    void anUnknownFormatNeedsLiveObjectsLikeItOrAConfirmation() throws IOException {
+        store.put("configmaps/shop/packed", "\1packed");
+        put("configmaps/other/a", "", "");
+        deleteShop();
+
+        assertThat(texts(plan(SHOP, false)).get("configmaps/shop/packed"))
+                .startsWith("BLOCKED")
+                .endsWith("--apiserver-key unknown-format");
+        assertThat(texts(plan(SHOP, false, "unknown-format")).get("configmaps/shop/packed"))
+                .startsWith("CREATE");
+        store.put("configmaps/other/b", "\1packed");
+        assertThat(texts(plan(SHOP, false)).get("configmaps/shop/packed"))
+                .startsWith("CREATE it is encrypted or undecodable");
+    }
 }

@@ -31,17 +31,22 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** Controllers go on deleting while a run plans again, and kube-apiserver may have encrypted the objects. */
+/** Controllers go on deleting while a run plans again, and kube-apiserver may have encrypted or compressed the objects. */
+@ParameterizedClass
+@ValueSource(strings = {"k8s:enc:aescbc:v1:one:", "k8s:compressed:"})
 class ReplanningTest {
 
     private static final String TERMINATING = ",'deletionTimestamp':'2026-01-01T00:00:00Z'";
     private static final String DEFINITION = "apiextensions.k8s.io/customresourcedefinitions/widgets.example.com";
-    private static final String SEALED = "k8s:enc:aescbc:v1:one:";
     private static final String WEB = "deployments/shop/web";
 
     @TempDir
     Path directory;
+
+    private final String sealed;
 
     private final List<String> written = new ArrayList<>();
     private MemberUnderTest member;
@@ -52,6 +57,10 @@ class ReplanningTest {
     private PastState past;
     private Outcomes done;
     private boolean overwrite;
+
+    ReplanningTest(String sealed) {
+        this.sealed = sealed;
+    }
 
     @BeforeEach
     void start() throws Exception {
@@ -140,19 +149,19 @@ class ReplanningTest {
     @Test
     void aKeptObjectThatIsReplacedBetweenTwoPlansIsNamed() throws IOException {
         put("configmaps/shop/settings");
-        store.put("secrets/shop/password", SEALED + "old");
+        store.put("secrets/shop/password", sealed + "old");
         long before = put(WEB);
         store.delete(WEB);
         assertBegin(undelete("ns/shop", before), "KEEP configmaps", "CREATE", "KEEP namespaces", "KEEP secrets");
 
         store.delete("configmaps/shop/settings", "secrets/shop/password");
         store.put("configmaps/shop/settings", Store.object("Thing", "new", "", ""));
-        store.put("secrets/shop/password", SEALED + "new");
+        store.put("secrets/shop/password", sealed + "new");
 
         assertThat(again())
                 .containsExactly(
                         "KEEP configmaps/shop/settings it was created again, with another UID",
-                        "KEEP secrets/shop/password it is encrypted, and may have been created again");
+                        "KEEP secrets/shop/password it is encrypted or undecodable, and may have been created again");
         assertThat(again()).isEmpty();
     }
 
@@ -160,14 +169,14 @@ class ReplanningTest {
     void aCustomResourceInClearIsBlockedIfItsEncryptedDefinitionHasChanged() throws IOException {
         String name = "widgets.example.com/shop/a";
         String key = "example.com/widgets/shop/a";
-        store.put(DEFINITION, SEALED + "with v1");
+        store.put(DEFINITION, sealed + "with v1");
         put(key);
         store.delete(key);
         assertBegin(undelete(name, 0), "CREATE");
 
         store.delete(key);
-        store.put(DEFINITION, SEALED + "without v1");
-        assertBegin(undelete(name, 0), "BLOCKED " + key + " its definition is encrypted");
+        store.put(DEFINITION, sealed + "without v1");
+        assertBegin(undelete(name, 0), "BLOCKED " + key + " its definition is encrypted or undecodable");
 
         overwrite = true;
         assertBegin(undelete(name, 0), "CREATE");
@@ -245,7 +254,7 @@ class ReplanningTest {
     void anEncryptedSecretFollowsItsPossibleOwnersAndPrecedesNewerWorkloads() throws IOException {
         put("configmaps/shop/a");
         put("configmaps/shop/b", "configmaps/shop/a");
-        store.put("secrets/shop/password", SEALED);
+        store.put("secrets/shop/password", sealed);
         put("statefulsets/shop/db");
         store.delete(store.all().keySet().toArray(String[]::new));
         undelete("ns/shop", 0);
@@ -255,8 +264,8 @@ class ReplanningTest {
     @Test
     void anEncryptedDependentIsListedWheneverItGoes() throws Exception {
         put(WEB);
-        store.put("secrets/shop/early", SEALED);
-        store.put("secrets/shop/late", SEALED);
+        store.put("secrets/shop/early", sealed);
+        store.put("secrets/shop/late", sealed);
         store.delete(WEB);
         Segment saved = new SnapshotSegment(
                 store.snapshot(directory.resolve("saved.db")), false, new SavedValues(null, null, true), directory);
@@ -276,7 +285,7 @@ class ReplanningTest {
     @Test
     void whatAnEncryptedDependentOwnedIsListedByTheCommandForThatDependent() throws IOException {
         put(WEB);
-        store.put("secrets/shop/a", SEALED);
+        store.put("secrets/shop/a", sealed);
         put("configmaps/shop/b", "the UID of the Secret");
         put("deployments/shop/c", "configmaps/shop/b");
         long intact = store.delete(WEB);
@@ -300,16 +309,17 @@ class ReplanningTest {
 
     @Test
     void anEncryptedNamespaceOrDefinitionNeedsARevisionEvenWithoutItsContents() throws IOException {
-        store.put("namespaces/shop", SEALED);
+        store.put("namespaces/shop", sealed);
         for (String key : List.of("namespaces/old", DEFINITION)) {
             String resource = key.equals(DEFINITION) ? "crd" : "ns";
-            long intact = store.put(key, SEALED + "intact");
-            store.put(key, SEALED + "terminating");
+            long intact = store.put(key, sealed + "intact");
+            store.put(key, sealed + "terminating");
             store.delete(key);
             assertThat(undelete(resource, 0))
                     .first()
                     .asString()
-                    .startsWith("BLOCKED " + key + " it is encrypted, so this version may be marked for deletion");
+                    .startsWith("BLOCKED " + key
+                            + " it is encrypted or undecodable, so this version may be marked for deletion");
             assertThat(undelete(resource, intact)).first().asString().startsWith("CREATE " + key);
         }
     }
@@ -318,7 +328,7 @@ class ReplanningTest {
     void nothingIsWrittenThatTheApiServerCouldNotRead() throws IOException {
         put("secrets/shop/clear");
         store.delete("secrets/shop/clear");
-        store.put("secrets/shop/new", SEALED);
+        store.put("secrets/shop/new", "k8s:enc:aescbc:v1:one:");
         assertThat(undelete("secrets/shop/clear", 0))
                 .singleElement()
                 .asString()
@@ -338,16 +348,16 @@ class ReplanningTest {
     @Test
     void overwritingOrphansNothingAndReleasesNoEncryptedClaim() throws IOException {
         put("configmaps/shop/a");
-        long before = store.put("persistentvolumeclaims/shop/data", SEALED + "old");
+        long before = store.put("persistentvolumeclaims/shop/data", sealed + "old");
         store.delete("configmaps/shop/a", "persistentvolumeclaims/shop/data");
         store.put("configmaps/shop/a", Store.object("Thing", "new", "", ""));
         put("secrets/shop/owned", "new");
-        store.put("persistentvolumeclaims/shop/data", SEALED + "new");
+        store.put("persistentvolumeclaims/shop/data", sealed + "new");
         overwrite = true;
         assertBegin(
                 undelete("ns/shop", before),
                 "BLOCKED configmaps/shop/a it was created again, and overwriting would orphan secrets/shop/owned",
                 "KEEP namespaces/shop",
-                "BLOCKED persistentvolumeclaims/shop/data it is encrypted");
+                "BLOCKED persistentvolumeclaims/shop/data it is encrypted or undecodable");
     }
 }

@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import io.garboard.etcd.mvcc.KeyValue;
 import io.garboard.kubernetes.KubernetesObject;
 import io.garboard.undelete.cluster.LiveCluster;
+import io.garboard.undelete.names.Registry;
 import io.garboard.undelete.names.Selection;
 import java.io.IOException;
 import java.util.ArrayDeque;
@@ -42,7 +43,7 @@ public final class Cascade {
         while (!owners.isEmpty()) {
             String owner = owners.remove();
             for (Surroundings.Owned each : byOwner.removeAll(owner)) {
-                if (isOrphaned(cluster, each, owner)) {
+                if (isOrphaned(selection.registry(), cluster, each, owner)) {
                     continue;
                 }
                 if (keys.putIfAbsent(each.key(), new PastState.Key(each.version(), false, true)) == null) {
@@ -66,12 +67,12 @@ public final class Cascade {
     }
 
     /** Whether the dependent has outlived this owner, and is in no danger. */
-    private static boolean isOrphaned(LiveCluster cluster, Surroundings.Owned dependent, String owner)
-            throws IOException {
+    private static boolean isOrphaned(
+            Registry registry, LiveCluster cluster, Surroundings.Owned dependent, String owner) throws IOException {
         KeyValue live = cluster.get(dependent.key());
         return live != null
                 && !owner.startsWith("/")
-                && !wasDeleted(live, dependent.version())
+                && !wasDeleted(registry, live, dependent.version())
                 && KubernetesObject.headOf(live.getValue()).objects("metadata", "ownerReferences").stream()
                         .noneMatch(reference -> reference.text("uid").equals(owner));
     }
@@ -80,13 +81,13 @@ public final class Cascade {
     private static Queue<String> deletedOwners(LiveCluster cluster, Selection selection, PastState past, Spool spool)
             throws IOException {
         ByteString anchor = selection.anchor();
-        boolean takesAll =
-                anchor != null && wasDeleted(cluster, anchor, past.keys().get(anchor));
+        boolean takesAll = anchor != null
+                && wasDeleted(selection.registry(), cluster, anchor, past.keys().get(anchor));
         Queue<String> owners = new ArrayDeque<>();
         for (Map.Entry<ByteString, PastState.Key> each : past.keys().entrySet()) {
             // Nothing outside a namespace can be owned by an object in it.
             if ((!selection.isNamespace() || each.getKey().equals(anchor))
-                    && (takesAll || wasDeleted(cluster, each.getKey(), each.getValue()))) {
+                    && (takesAll || wasDeleted(selection.registry(), cluster, each.getKey(), each.getValue()))) {
                 addOwner(each.getKey(), each.getValue(), spool, owners);
             }
         }
@@ -164,16 +165,16 @@ public final class Cascade {
      * Whether the object is deleted, or is or may be terminating. Stays true after a restore, so a rerun finds its
      * dependents.
      */
-    private static boolean wasDeleted(LiveCluster cluster, ByteString key, PastState.@Nullable Key state)
-            throws IOException {
+    private static boolean wasDeleted(
+            Registry registry, LiveCluster cluster, ByteString key, PastState.@Nullable Key state) throws IOException {
         Spool.Stored version = state == null ? null : state.version();
-        return version != null && wasDeleted(cluster.get(key), version);
+        return version != null && wasDeleted(registry, cluster.get(key), version);
     }
 
-    private static boolean wasDeleted(@Nullable KeyValue live, Spool.Stored version) {
+    private static boolean wasDeleted(Registry registry, @Nullable KeyValue live, Spool.Stored version) {
         return live == null
                 || live.getCreateRevision() != version.createRevision()
                 || KubernetesObject.headOf(live.getValue()).isTerminating()
-                || (KubernetesObject.isEncrypted(live.getValue()) && live.getModRevision() != version.revision());
+                || (registry.isOpaque(live.getKey(), live.getValue()) && live.getModRevision() != version.revision());
     }
 }

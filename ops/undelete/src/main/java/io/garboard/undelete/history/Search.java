@@ -124,9 +124,9 @@ public final class Search {
 
     private @Nullable PastState advance(Segment segment, Rewind rewind) throws IOException {
         if (rewind.isCutLate()) {
-            throw new IOException(
-                    selection.name() + " is encrypted, so the start of its deletion is unknown. Find the first"
-                            + " deleted object with garboard history --deleted, and give --to-revision");
+            throw new IOException(selection.name()
+                    + " is encrypted or undecodable, so the start of its deletion is unknown. Find the first"
+                    + " deleted object with garboard history --deleted, and give --to-revision");
         }
         if (rewind.firstRevision() <= reached) {
             reached = rewind.firstRevision();

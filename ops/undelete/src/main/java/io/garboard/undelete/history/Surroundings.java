@@ -86,7 +86,7 @@ final class Surroundings implements Segment.Listener {
             encryptedKeys.remove(key);
         }
         if (!isLater) {
-            if (KubernetesObject.isEncrypted(row.kv().getValue())) {
+            if (registry.isOpaque(key, row.kv().getValue(), object)) {
                 encrypted.add(name.resource());
                 if (encryptedKeys.size() < Deletions.MAX && !Resource.isChurn(name.resource())) {
                     encryptedKeys.add(key);

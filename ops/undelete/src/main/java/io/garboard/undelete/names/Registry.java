@@ -3,6 +3,7 @@ package io.garboard.undelete.names;
 import com.google.protobuf.ByteString;
 import io.garboard.core.service.KubernetesKey;
 import io.garboard.core.service.KubernetesPrefixes;
+import io.garboard.kubernetes.KubernetesObject;
 import io.garboard.undelete.cluster.KeyRange;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -48,6 +49,17 @@ public final class Registry {
         return directory.endsWith(SLASH) && directory.size() > root.size()
                 ? directory.substring(root.size(), directory.size() - 1).toStringUtf8()
                 : null;
+    }
+
+    /** Whether the value hides an object: kube-apiserver has encrypted it, or stores it in an unknown format. */
+    public boolean isOpaque(ByteString key, ByteString value) {
+        return isOpaque(key, value, KubernetesObject.headOf(value));
+    }
+
+    /** Like {@link #isOpaque(ByteString, ByteString)}, for a caller that has decoded the value. */
+    public boolean isOpaque(ByteString key, ByteString value, KubernetesObject decoded) {
+        return KubernetesObject.isEncrypted(value)
+                || (!value.isEmpty() && !decoded.isObject() && directoryOf(key) != null);
     }
 
     /** Returns the object's name for the command line, such as {@code deployments/shop/web}, or else the key. */

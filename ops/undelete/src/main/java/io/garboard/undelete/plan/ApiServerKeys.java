@@ -24,6 +24,9 @@ final class ApiServerKeys {
     /** The provider without which kube-apiserver rejects a value in clear, once it encrypts the resource. */
     private static final String IDENTITY = "identity";
 
+    /** Confirms, in the place of a key, that kube-apiserver reads a format that this command does not know. */
+    private static final String UNKNOWN_FORMAT = "unknown-format";
+
     private static final int HEADER_BYTES_MAX = 512;
 
     private final Registry registry;
@@ -57,10 +60,21 @@ final class ApiServerKeys {
         return name.isEmpty() ? IDENTITY : name;
     }
 
+    private boolean hasUnknownFormat(ByteString key, ByteString value) {
+        return keyOf(value).isEmpty() && registry.isOpaque(key, value);
+    }
+
     /** Describes why kube-apiserver may be unable to read an object's value. */
     Optional<String> conflict(ByteString key, ByteString value) throws IOException {
         String name = providerOf(value);
         String directory = registry.directoryOf(key);
+        if (directory != null
+                && hasUnknownFormat(key, value)
+                && !confirmed.contains(UNKNOWN_FORMAT)
+                && use(directory, UNKNOWN_FORMAT) == Use.ABANDONED) {
+            return Optional.of("it has an unknown format, unlike the live objects of its resource. Check that"
+                    + " kube-apiserver reads that format, then give --apiserver-key " + UNKNOWN_FORMAT);
+        }
         if (directory == null || confirmed.contains(name) || !isAbandoned(directory, name)) {
             return Optional.empty();
         }
@@ -92,7 +106,10 @@ final class ApiServerKeys {
         if (known == null) {
             Use[] found = {Use.NO_OBJECTS};
             cluster.forEach(registry.directory(directory), 0, row -> {
-                found[0] = providerOf(row.getValue()).equals(name) ? Use.USED : Use.ABANDONED;
+                boolean isUsed = name.equals(UNKNOWN_FORMAT)
+                        ? hasUnknownFormat(row.getKey(), row.getValue())
+                        : providerOf(row.getValue()).equals(name);
+                found[0] = isUsed ? Use.USED : Use.ABANDONED;
                 return found[0] != Use.USED;
             });
             known = found[0];

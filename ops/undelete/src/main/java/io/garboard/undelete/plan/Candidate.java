@@ -17,16 +17,22 @@ record Candidate(
         KubernetesKey name,
         ByteString value,
         KubernetesObject object,
+        boolean isOpaque,
         List<ByteString> containers,
         List<ByteString> owners,
         Set<String> notes) {
 
     Candidate(Registry registry, ByteString key, ByteString value) {
+        this(registry, key, value, KubernetesObject.withoutSchemas(value));
+    }
+
+    private Candidate(Registry registry, ByteString key, ByteString value, KubernetesObject object) {
         this(
                 key,
                 registry.parse(key),
                 value,
-                KubernetesObject.withoutSchemas(value),
+                object,
+                registry.isOpaque(key, value, object),
                 new ArrayList<>(),
                 new ArrayList<>(),
                 new LinkedHashSet<>());
@@ -39,10 +45,6 @@ record Candidate(
     /** Whether it is a namespace or a CRD, whose deletion deletes the objects in it. */
     boolean isContainer() {
         return is("namespaces") || is(Resource.DEFINITIONS);
-    }
-
-    boolean isEncrypted() {
-        return KubernetesObject.isEncrypted(value);
     }
 
     Step blocked(String why) {

@@ -3,7 +3,6 @@ package io.garboard.undelete.plan;
 import com.google.protobuf.ByteString;
 import io.garboard.core.error.EtcdError;
 import io.garboard.etcd.mvcc.KeyValue;
-import io.garboard.kubernetes.KubernetesObject;
 import io.garboard.undelete.cluster.LiveCluster;
 import io.garboard.undelete.history.PastState;
 import io.garboard.undelete.history.Spool;
@@ -17,7 +16,10 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Gives an object that kube-apiserver encrypted the most careful treatment that any object of its resource could need. */
+/**
+ * Gives an object that kube-apiserver encrypted the most careful treatment that any object of its resource could need.
+ * One that cannot be decoded for another reason, such as compression, counts as encrypted throughout this module.
+ */
 final class EncryptedObjects {
 
     /** Objects of these resources get a deletionTimestamp before they go, as custom resources with a finalizer do. */
@@ -54,18 +56,20 @@ final class EncryptedObjects {
                 && selection.isAnchor(candidate.key())
                 && version.revision() != version.createRevision()
                 && (MARKED_FIRST.contains(resource) || Resource.isCustom(resource))) {
-            return candidate.blocked("it is encrypted, so this version may be marked for deletion already. If it had no"
-                    + " finalizer, give --to-revision " + past.revision()
-                    + ", or else an earlier one from garboard history");
+            return candidate.blocked(
+                    "it is encrypted or undecodable, so this version may be marked for deletion already. If it had no"
+                            + " finalizer, give --to-revision " + past.revision()
+                            + ", or else an earlier one from garboard history");
         }
         String risk = risk(candidate);
         if (!risk.isEmpty() && !(isNamed && overwrite)) {
             return candidate.blocked(
-                    "it is encrypted, and " + risk + ". Check that, then name it and give --overwrite");
+                    "it is encrypted or undecodable, and " + risk + ". Check that, then name it and give --overwrite");
         }
         candidate
                 .notes()
-                .add("it is encrypted, so check that it stays: it may lack its owner, or be marked for deletion");
+                .add(
+                        "it is encrypted or undecodable, so check that it stays: it may lack its owner, or be marked for deletion");
         return null;
     }
 
@@ -77,8 +81,9 @@ final class EncryptedObjects {
             return null;
         }
         return hasEncryptedDefinition(resource) && hasChanged(candidate)
-                ? candidate.blocked("its definition is encrypted and has changed, so it may lack this version."
-                        + " Check that, then name it and give --overwrite")
+                ? candidate.blocked(
+                        "its definition is encrypted or undecodable, and has changed, so it may lack this version."
+                                + " Check that, then name it and give --overwrite")
                 : null;
     }
 
@@ -87,7 +92,7 @@ final class EncryptedObjects {
         if (isEncrypted == null) {
             try {
                 KeyValue definition = cluster.get(registry.definitionKey(resource));
-                isEncrypted = definition != null && KubernetesObject.isEncrypted(definition.getValue());
+                isEncrypted = definition != null && registry.isOpaque(definition.getKey(), definition.getValue());
             } catch (IOException e) {
                 if (!LiveCluster.is(EtcdError.PERMISSION_DENIED, e)) {
                     throw e;

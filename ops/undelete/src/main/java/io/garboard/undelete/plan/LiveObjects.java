@@ -36,13 +36,14 @@ final class LiveObjects {
             return Step.of(candidate.key(), Action.KEEP, "");
         }
         KubernetesObject live = KubernetesObject.withoutSchemas(row.getValue());
-        boolean isHidden = candidate.isEncrypted() || KubernetesObject.isEncrypted(row.getValue());
+        boolean isLiveOpaque = selection.registry().isOpaque(candidate.key(), row.getValue(), live);
+        boolean isHidden = candidate.isOpaque() || isLiveOpaque;
         boolean isReplaced = isHidden
                 ? row.getCreateRevision() != version.createRevision()
                 : live.isObject()
                         && candidate.object().isObject()
                         && !live.uid().equals(candidate.object().uid());
-        boolean mayBeTerminating = KubernetesObject.isEncrypted(row.getValue()) && !isReplaced;
+        boolean mayBeTerminating = isLiveOpaque && !isReplaced;
         // The namespace or CRD controller would keep deleting the contents, then strip the restored finalizer.
         if (candidate.isContainer() && (live.isTerminating() || mayBeTerminating)) {
             return candidate.blocked(
@@ -61,7 +62,7 @@ final class LiveObjects {
                     "it is still being deleted: wait until it is gone, or name it and give --overwrite");
         }
         if (mayBeTerminating && !overwrite) {
-            String doubt = "it is encrypted and has changed, so it may be being deleted";
+            String doubt = "it is encrypted or undecodable, and has changed, so it may be being deleted";
             return candidate.key().equals(selection.anchor())
                     ? candidate.blocked(doubt + ": wait until it is gone, or give --overwrite")
                     : Step.of(candidate.key(), Action.KEEP, doubt);

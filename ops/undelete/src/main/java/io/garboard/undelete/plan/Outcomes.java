@@ -4,7 +4,6 @@ import com.google.common.collect.HashMultimap;
 import com.google.common.collect.SetMultimap;
 import com.google.protobuf.ByteString;
 import io.garboard.etcd.mvcc.KeyValue;
-import io.garboard.kubernetes.KubernetesObject;
 import io.garboard.undelete.names.Registry;
 import io.garboard.undelete.names.Resource;
 import io.garboard.undelete.plan.Step.Action;
@@ -127,7 +126,7 @@ public final class Outcomes {
             return Step.of(key, Action.SKIP, "it was restored, and has been deleted again since");
         }
         boolean isFinal = settled.contains(key) || registry.directoryOf(key) == null;
-        if (before.write() != null && (isFinal || (live != null && KubernetesObject.isEncrypted(live.getValue())))) {
+        if (before.write() != null && (isFinal || (live != null && registry.isOpaque(key, live.getValue())))) {
             return Step.of(key, Action.KEEP, "");
         }
         if (isFinal && before.action() == Action.KEEP) {

@@ -164,7 +164,7 @@ public final class Planner implements Preconditions.Plan {
         if (version.lease() != 0 && !cluster.hasLease(version.lease())) {
             return Step.of(key, Action.SKIP, "its lease has expired");
         }
-        Step unchecked = candidate.isEncrypted()
+        Step unchecked = candidate.isOpaque()
                 ? encryptedObjects.check(candidate, version, live != null, mayOverwrite.test(key))
                 : encryptedObjects.checkDefinition(candidate, mayOverwrite.test(key));
         if (unchecked != null) {

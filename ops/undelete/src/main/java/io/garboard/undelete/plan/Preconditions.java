@@ -105,7 +105,7 @@ final class Preconditions {
 
     private @Nullable Step checkNamespace(Candidate candidate) throws IOException {
         String namespace = candidate.name().namespace();
-        boolean isObject = candidate.object().isObject() || candidate.isEncrypted();
+        boolean isObject = candidate.object().isObject() || candidate.isOpaque();
         return namespace.isEmpty() || !isObject ? null : require(candidate, registry.key("namespaces", namespace));
     }
 
@@ -222,7 +222,7 @@ final class Preconditions {
         if (!name.isEmpty()) {
             candidate.notes().add("kube-apiserver needs its key " + name + " to read it");
         }
-        return candidate.object().isObject() || candidate.isEncrypted()
+        return candidate.object().isObject() || candidate.isOpaque()
                 ? apiServerKeys
                         .conflict(candidate.key(), candidate.value())
                         .map(candidate::blocked)

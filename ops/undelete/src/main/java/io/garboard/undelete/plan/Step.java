@@ -19,10 +19,11 @@ public record Step(
     public static final String REGENERATED = "left to controllers";
     static final String RECREATED = "it was created again, with another UID";
     static final String CREATED_MEANWHILE = "it was created meanwhile";
-    static final String MAY_BE_RECREATED = "it is encrypted, and may have been created again";
+    static final String MAY_BE_RECREATED = "it is encrypted or undecodable, and may have been created again";
     static final String MAY_BE_TERMINATING =
-            "it is encrypted and has changed, so it may be being deleted: wait until it is gone, or undelete its objects by resource";
-    static final String MAY_BE_REGENERATED = "it is encrypted, and may be a controller's or run a second time";
+            "it is encrypted or undecodable, and has changed, so it may be being deleted: wait until it is gone, or undelete its objects by resource";
+    static final String MAY_BE_REGENERATED =
+            "it is encrypted or undecodable, and may be a controller's or run a second time";
     static final String MAY_HAVE_RUN = "it may have finished since, and would run a second time";
 
     public enum Action {
