@@ -88,8 +88,8 @@ public final class Commands implements Runnable {
                 .setErr(new PrintWriter(err, true, StandardCharsets.UTF_8))
                 .setOverwrittenOptionsAllowed(true)
                 .setCaseInsensitiveEnumValuesAllowed(true)
-                .setParameterExceptionHandler((e, arguments) -> misused(e))
-                .setExecutionExceptionHandler((e, command, result) -> failed(e, command));
+                .setParameterExceptionHandler((e, arguments) -> misused(e, List.of(arguments)))
+                .setExecutionExceptionHandler((e, command, result) -> failed(e, command, result.expandedArgs()));
     }
 
     private static Map<String, Supplier<Object>> subcommands(Map<String, String> environment) {
@@ -141,8 +141,10 @@ public final class Commands implements Runnable {
                 && !given.contains("--help")
                 && !given.contains("-h")
                 && List.of("server", "proxy").contains(moved.get(0))) {
-            return misused(new ParameterException(
-                    root.getSubcommands().get(moved.get(0)), "put the flags after \"" + moved.get(0) + "\""));
+            return misused(
+                    new ParameterException(
+                            root.getSubcommands().get(moved.get(0)), "put the flags after \"" + moved.get(0) + "\""),
+                    given);
         }
         return root.execute(moved.toArray(String[]::new));
     }
@@ -183,8 +185,9 @@ public final class Commands implements Runnable {
         out.flush();
     }
 
-    private static int misused(ParameterException e) {
+    private static int misused(ParameterException e, List<String> arguments) {
         CommandLine command = e.getCommandLine();
+        JsonFailure.print(command, arguments, problem(e));
         PrintWriter err = command.getErr();
         err.println(problem(e));
         // The usage would push the error off the screen. It is printed only to list the choices for a missing command.
@@ -230,7 +233,10 @@ public final class Commands implements Runnable {
                 .orElse("");
     }
 
-    private static int failed(Exception e, CommandLine command) {
+    private static int failed(Exception e, CommandLine command, List<String> arguments) {
+        if (!(e instanceof JsonFailure.Printed)) {
+            JsonFailure.print(command, arguments, ErrorText.of(e));
+        }
         PrintWriter err = command.getErr();
         boolean expected = e instanceof IOException || e instanceof UncheckedIOException;
         String prefix = command.getCommandSpec().qualifiedName(" ").replaceFirst(" ", ": ") + ": ";

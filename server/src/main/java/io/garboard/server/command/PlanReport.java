@@ -15,6 +15,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 record PlanReport(Output output, Selection selection, PastState past, Alternatives alternatives) {
 
@@ -106,11 +107,14 @@ record PlanReport(Output output, Selection selection, PastState past, Alternativ
     }
 
     /** With {@code -w json}, prints the plan on one line. The output is streamed, because there may be many keys. */
-    void json(List<Step> steps, boolean dryRun) {
+    void json(List<Step> steps, boolean dryRun, @Nullable String error) {
         if (!output.isJson()) {
             return;
         }
         ObjectNode fields = Output.object();
+        if (error != null) {
+            fields.put(JsonFailure.FIELD, error);
+        }
         ArrayNode choices = fields.putArray("alternatives");
         alternatives.of(steps).forEach(choice -> choices.addObject()
                 .put("command", choice.command())

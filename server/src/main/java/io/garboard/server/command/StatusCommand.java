@@ -48,11 +48,12 @@ final class StatusCommand implements Callable<Integer> {
         StatusReport report = new StatusQuery(this::askAll, InstantSource.system()).run(connection.endpoints());
         Map<String, String> failures = report.failures();
         if (report.overview().getMembersCount() == 0) {
-            output.json(report.json());
-            throw new IOException(String.join("; ", new LinkedHashSet<>(failures.values()))
+            String error = String.join("; ", new LinkedHashSet<>(failures.values()))
                     + StatusReport.logLocationHint(failures)
                             .map(hint -> ". " + hint)
-                            .orElse(""));
+                            .orElse("");
+            output.json(report.json().put(JsonFailure.FIELD, error));
+            throw new JsonFailure.Printed(error);
         }
         report.print(output);
         return report.exitCode();

@@ -91,7 +91,7 @@ final class UndeleteRun {
                             + (past.encrypted().size() > 3
                                     ? past.encrypted().size() + " resources"
                                     : String.join(", ", past.encrypted()))
-                            + ", so their owners are unknown."
+                            + ", or stores them in an unknown format, so their owners are unknown."
                             + " Dependents of those resources are NOT restored with their owners, only listed if they are gone by the end of this run");
         }
         report.plan(plan);
@@ -185,13 +185,16 @@ final class UndeleteRun {
         PlanReport last = new PlanReport(
                 output, selection, now, new Alternatives(selection, now, first.byName(), first.existing()));
         last.furtherChoices(steps, first.of(firstPlan));
-        last.json(steps, options.dryRun());
-        if (!options.dryRun() && blocked(steps) > 0) {
-            throw new IOException(blocked(steps) + " of " + steps.size() + " keys are blocked. "
-                    + (isOnlyCopy()
-                            ? "Save a snapshot NOW, or run this again at once with --wait. Otherwise a compaction may remove them. "
-                            : "")
-                    + "Resolve the reasons shown, and run the command again with --to-revision " + past.revision());
+        String error = options.dryRun() || blocked(steps) == 0
+                ? null
+                : blocked(steps) + " of " + steps.size() + " keys are blocked. "
+                        + (isOnlyCopy()
+                                ? "Save a snapshot NOW, or run this again at once with --wait. Otherwise a compaction may remove them. "
+                                : "")
+                        + "Resolve the reasons shown, and run the command again with --to-revision " + past.revision();
+        last.json(steps, options.dryRun(), error);
+        if (error != null) {
+            throw new JsonFailure.Printed(error);
         }
     }
 

@@ -291,7 +291,7 @@ class CommandsTest {
         assertThat(run(line.replace("DIR", directory.toString()).split(" "))).isNotZero();
         assertThat(err().lines().findFirst().orElseThrow()).contains(cause);
         assertThat(err()).doesNotContain("Exception", "\tat ", "unexpected error", "hunter2");
-        assertThat(out()).isEmpty();
+        assertThat(out()).hasLineCount(line.contains("-w json") ? 1 : 0).doesNotContain("Exception", "hunter2");
     }
 
     @ParameterizedTest
@@ -321,5 +321,28 @@ class CommandsTest {
                         "--mark-compacted"))
                 .isEqualTo(ExitCode.USAGE);
         assertThat(err()).contains("up to 17 digits");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            snapshot status DIR/none -w json                       | 1 | no such file
+            --write-out=JSON backup list --backup-config DIR/none  | 1 | no such file
+            backup now -wjson --endpoints unix://DIR/none          | 1 | none
+            status -w=json --endpoints unix://DIR/none             | 1 | none
+            backup list -w json                                    | 2 | --backup-config
+            top --nonsense --write-out json                        | 2 | unknown flag
+            """)
+    void aFailureIsOneJsonObject(String command, int code, String error, @TempDir Path directory) throws Exception {
+        assertThat(run(command.replace("DIR", directory.toString()).split(" "))).isEqualTo(code);
+        assertThat(out()).hasLineCount(1);
+        assertThat(new ObjectMapper().readTree(out()).path("error").asText()).contains(error);
+        assertThat(err()).contains(error);
+    }
+
+    @Test
+    void aFailureInAnotherFormatPrintsNoJson(@TempDir Path directory) {
+        assertThat(run("snapshot", "status", directory + "/none", "-w", "json", "-w", "table"))
+                .isEqualTo(1);
+        assertThat(out()).isEmpty();
     }
 }
