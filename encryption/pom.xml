@@ -13,6 +13,8 @@
   <description>Envelope encryption of a member's values: keyring, cipher, key encryption services.</description>
 
   <properties>
+    <!-- A test closes a token's sessions behind the provider's back. -->
+    <test.jvm.opens>--add-exports=jdk.crypto.cryptoki/sun.security.pkcs11.wrapper=ALL-UNNAMED</test.jvm.opens>
     <test.forks>2</test.forks>
     <test.jvm.compiler>${test.jvm.models}</test.jvm.compiler>
     <!-- Tests that need SoftHSM run with -Pconformance only. -->

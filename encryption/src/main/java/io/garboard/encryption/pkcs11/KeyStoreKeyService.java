@@ -5,6 +5,7 @@ import static io.garboard.spi.encryption.KeyServiceException.Kind.UNAVAILABLE;
 import static io.garboard.spi.encryption.KeyServiceException.Kind.WRONG_KEY;
 
 import com.google.common.util.concurrent.ThreadFactoryBuilder;
+import io.garboard.config.ErrorText;
 import io.garboard.encryption.aead.AesGcmWrapping;
 import io.garboard.spi.encryption.KeyEncryptionService;
 import io.garboard.spi.encryption.KeyServiceException;
@@ -78,7 +79,7 @@ final class KeyStoreKeyService implements KeyEncryptionService {
         return callWithTimeout(() -> {
             KeyStore store = opener.open();
             String label = currentLabel(store);
-            return new WrappedKey(label, wrapping().wrap(aes(store, label), secret, context));
+            return new WrappedKey(label, wrapping(store).wrap(aes(store, label), secret, context));
         });
     }
 
@@ -92,8 +93,11 @@ final class KeyStoreKeyService implements KeyEncryptionService {
             }
             Key key = aes(store, wrapped.keyId());
             try {
-                return wrapping().unwrap(key, wrapped.bytes(), context);
+                return wrapping(store).unwrap(key, wrapped.bytes(), context);
             } catch (GeneralSecurityException | ProviderException e) {
+                if (Pkcs11Token.isSessionLost(e)) {
+                    throw e;
+                }
                 // Tokens report bad input with various exceptions. This one just returned the key, so blame the input.
                 throw new KeyServiceException(
                         WRONG_KEY,
@@ -108,15 +112,15 @@ final class KeyStoreKeyService implements KeyEncryptionService {
     @Override
     public KeyServiceStatus check() throws KeyServiceException {
         return callWithTimeout(() -> {
-            KeyStore store = opener.open();
+            KeyStore store = opener.openForCheck();
             String label = currentLabel(store);
             aes(store, label);
             return new KeyServiceStatus(label, opener.name());
         });
     }
 
-    private AesGcmWrapping wrapping() throws KeyServiceException {
-        return new AesGcmWrapping(random, opener.provider());
+    private AesGcmWrapping wrapping(KeyStore store) {
+        return new AesGcmWrapping(random, opener.provider(store));
     }
 
     private String currentLabel(KeyStore store) throws KeyServiceException, GeneralSecurityException {
@@ -180,11 +184,14 @@ final class KeyStoreKeyService implements KeyEncryptionService {
         boolean refused = cause instanceof UnrecoverableKeyException
                 || cause instanceof InvalidKeyException
                 || (cause != null && cause.getCause() instanceof UnrecoverableKeyException);
-        if (refused) {
+        if (refused && !Pkcs11Token.isSessionLost(e)) {
             return new KeyServiceException(
                     REFUSED, opener.name() + " rejected the PIN or the use of the key: " + cause, e);
         }
-        return unavailable("cannot be used: " + cause, e);
+        String reason = Pkcs11Token.reason(e);
+        String text = ErrorText.of(cause == null ? e : cause);
+        boolean isHidden = cause != null && cause.getCause() != null && !text.contains(reason);
+        return unavailable("cannot be used: " + text + (isHidden ? " (" + reason + ")" : ""), e);
     }
 
     private KeyServiceException unavailable(String what, Throwable cause) {

@@ -69,7 +69,7 @@ public final class Pkcs11KeyServiceProvider implements KeyEncryptionServiceProvi
         }
         Pin pin = new Pin(TextFiles.path(options, PIN_FILE), options.text(PIN_VARIABLE), environment);
         KeyStoreOpener opener = token.isPresent()
-                ? new KeyStoreOpener.Pkcs11Token(token.get(), pin)
+                ? new Pkcs11Token(token.get(), pin)
                 : new KeyStoreOpener.Pkcs12File(file.orElseThrow(), pin);
         return new KeyStoreKeyService(
                 opener, options.text(KEY_LABEL_PREFIX), config.timeoutMillis(), new SecureRandom());
