@@ -15,6 +15,7 @@ import io.garboard.core.wal.WriteAheadLog;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
+import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -37,6 +38,7 @@ import org.jspecify.annotations.Nullable;
  * @param forcedBy hashes that identify the member, if its last start had {@code --force-new-cluster}; else empty
  * @param decisions the recorded outcomes of the restore and continue-from settings
  * @param etcdCopiesDeleted whether the files that an import had kept of etcd have been deleted
+ * @param kineDatabase kine's {@code state.db} in a directory without a member; null if there is none
  */
 public record DirState(
         DataDir dir,
@@ -58,7 +60,8 @@ public record DirState(
         List<String> decisions,
         List<KeptCopy> copies,
         List<Path> etcdCopies,
-        boolean etcdCopiesDeleted) {
+        boolean etcdCopiesDeleted,
+        @Nullable Path kineDatabase) {
 
     private static final int BACKEND_BYTES_MAX = 128;
 
@@ -121,7 +124,23 @@ public record DirState(
                 dir.markers().decisions(),
                 copies,
                 dir.etcdCopies(),
-                dir.has(Name.BEFORE_IMPORT_DELETED));
+                dir.has(Name.BEFORE_IMPORT_DELETED),
+                content == Content.NOTHING ? kineDatabase(dir) : null);
+    }
+
+    /** By default, kine keeps its database in {@code db}, below its working directory or k3s's. */
+    private static @Nullable Path kineDatabase(DataDir dir) throws IOException {
+        for (Path directory : List.of(dir.root(), dir.root().resolve("db"))) {
+            try {
+                if (dir.disk().list(directory).contains("state.db")) {
+                    return directory.resolve("state.db");
+                }
+            } catch (NotDirectoryException e) {
+                // A snapshot may be named db.
+                return null;
+            }
+        }
+        return null;
     }
 
     /** Whether the directory has Garboard's files, even if it also has etcd's. */

@@ -163,15 +163,20 @@ public record StartPolicy(DirState state, @Nullable Finding finding, StartFlags 
                 refuse("a restore into " + dir.root()
                         + " is running or was interrupted: let it finish, or run it again."
                         + " To start with no data instead, delete " + dir.path(Name.UNFINISHED));
-            case NOTHING -> flags.joinsExisting() ? null : refuseAfterImport();
+            case NOTHING -> flags.joinsExisting() ? null : refuseBesideOtherData();
             default -> null;
         };
     }
 
-    /** An import that was undone halfway must not look like a new cluster. */
-    private @Nullable Step refuseAfterImport() {
+    /** Neither kine's data nor an import that was undone halfway must look like a new cluster. */
+    private @Nullable Step refuseBesideOtherData() {
         DataDir dir = state.dir();
-        if (!state.etcdCopies().isEmpty()) {
+        if (state.kineDatabase() != null) {
+            return refuse(state.kineDatabase()
+                    + " is kine's database, which Garboard cannot import: restart the k3s server with --cluster-init,"
+                    + " which converts it to etcd, and restore the file from k3s etcd-snapshot save. To start empty,"
+                    + " move it away, or choose another --data-dir");
+        } else if (!state.etcdCopies().isEmpty()) {
             return refuse(
                     dir.root() + " has etcd's files from before an import, but no member: restore a backup, or rename "
                             + state.etcdCopies().get(state.etcdCopies().size() - 1)
