@@ -47,6 +47,15 @@ class LauncherLimitsTest {
         assertThat(fullestPercent).isLessThanOrEqualTo(number(options, "InitiatingHeapOccupancyPercent"));
     }
 
+    @ParameterizedTest
+    @CsvSource({"26.0.2, InitiatingHeapOccupancyPercent, G1IHOP", "27, G1IHOP, InitiatingHeapOccupancyPercent"})
+    void theMarkingThresholdHasTheNameOfItsJava(String java, String name, String other, @TempDir Path root)
+            throws Exception {
+        assertThat(launch(root, "0::/", "memory.max", "536870912", "", "server", java))
+                .contains("-XX:" + name + "=70")
+                .doesNotContain(other);
+    }
+
     @Test
     void withoutALimitG1KeepsItsOwnMarkingThreshold(@TempDir Path root) throws Exception {
         assertThat(launch(root, "0::/", "memory.max", "max", ""))
@@ -126,6 +135,12 @@ class LauncherLimitsTest {
 
     private static String launch(Path root, String cgroup, String file, String limit, String options, String command)
             throws Exception {
+        return launch(root, cgroup, file, limit, options, command, "25");
+    }
+
+    private static String launch(
+            Path root, String cgroup, String file, String limit, String options, String command, String java)
+            throws Exception {
         String launcher = Files.readString(Path.of("../bin/garboard"))
                 .replace("/proc/", root + "/proc/")
                 .replace("/sys/fs/", root + "/")
@@ -139,7 +154,7 @@ class LauncherLimitsTest {
                 "app/jvm.options",
                 "",
                 "runtime/release",
-                "JAVA_VERSION=\"25\"",
+                "JAVA_VERSION=\"" + java + "\"",
                 "runtime/bin/java",
                 "#!/bin/sh\necho \"$@\"\necho core limit $(ulimit -H -c)",
                 "proc/meminfo",
