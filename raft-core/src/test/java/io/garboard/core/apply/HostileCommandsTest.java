@@ -14,6 +14,7 @@ import io.garboard.core.service.ResponseCallback;
 import io.garboard.core.storage.BufferLimits;
 import io.garboard.core.wal.FaultDisk;
 import io.garboard.etcd.rpc.TxnRequest;
+import io.garboard.etcd.txn.TxnNesting;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
@@ -93,7 +94,9 @@ class HostileCommandsTest {
     private Proposal propose(Command command) throws InvalidProtocolBufferException {
         if (command.hasTxn()) {
             // As a client's request is read.
-            assertThat(TxnRequest.parseFrom(command.getTxn().toByteArray())).isEqualTo(command.getTxn());
+            assertThat(TxnNesting.parseRequest(
+                            TxnRequest.parser(), command.getTxn().toByteString().newCodedInput()))
+                    .isEqualTo(command.getTxn());
         }
         sent++;
         return PendingCommand.of(RequestContext.INTERNAL, command, false, new ResponseCallback<MessageLite>() {
