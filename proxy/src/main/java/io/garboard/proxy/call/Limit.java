@@ -15,7 +15,7 @@ enum Limit {
             + " levels: flatten it, since no setting allows more"),
     RESPONSE("a response is too large: read less at a time, or raise the memory limit"),
     LOAD(
-            "too many requests or watchers: check garboard status for a slow disk, and garboard top for the client. Or raise the memory limit, --max-buffer-bytes and --max-connection-buffer-bytes");
+            "too many requests or watchers: check garboard status for a slow disk, and garboard top for the client. Or raise the memory limit, --max-buffer-bytes and --max-connection-buffer-bytes. Split a transaction that copies over 16 MiB with ignore_value");
 
     /** Each limit's error texts, by their beginnings. */
     private static final List<Map.Entry<String, Limit>> ERRORS = List.of(

@@ -3,6 +3,7 @@ package io.garboard.etcd.txn;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Parser;
+import io.garboard.etcd.rpc.TxnRequest;
 
 /**
  * The limit on transactions within transactions, which replaces protobuf's default of 50. It cannot rise without a new
@@ -21,6 +22,8 @@ public final class TxnNesting {
     /** A proxy wraps a client's transaction in a few of its own, and each level of a response has a header. */
     private static final int RESPONSE_MESSAGES_MAX = MESSAGES_MAX + 16;
 
+    private static final int PROTOBUF_MESSAGES_MAX = 100;
+
     private TxnNesting() {}
 
     /** Thrown for a request beyond the limit. */
@@ -32,7 +35,11 @@ public final class TxnNesting {
         }
     }
 
+    /** Other requests keep protobuf's limit: parts of them are stored with their unknown fields, and parsed again. */
     public static <M> M parseRequest(Parser<M> parser, CodedInputStream input) throws InvalidProtocolBufferException {
+        if (!parser.equals(TxnRequest.parser())) {
+            return parse(parser, input, PROTOBUF_MESSAGES_MAX);
+        }
         try {
             return parse(parser, input, MESSAGES_MAX);
         } catch (InvalidProtocolBufferException e) {
