@@ -459,9 +459,10 @@ class PlanTest {
     @Test
     void anUnknownFormatNeedsLiveObjectsLikeItOrAConfirmation() throws IOException {
         store.put("configmaps/shop/packed", "\1packed");
-        put("configmaps/other/a", "", "");
         deleteShop();
 
+        assertThat(texts(plan(SHOP, false)).get("configmaps/shop/packed")).startsWith("BLOCKED");
+        put("configmaps/other/a", "", "");
         assertThat(texts(plan(SHOP, false)).get("configmaps/shop/packed"))
                 .startsWith("BLOCKED")
                 .endsWith("--apiserver-key unknown-format");

@@ -87,6 +87,11 @@ public record Resource(
             .flatMap(words -> words.stream().skip(2).map(names -> builtIn(words.get(0), words.get(1), names)))
             .toList();
 
+    /** Whether the name is that of a built-in resource, or has the form of a custom one's. */
+    public static boolean isKnown(String name) {
+        return isCustom(name) || BUILT_IN.stream().anyMatch(known -> known.hasName(name));
+    }
+
     private static Resource builtIn(String group, String scope, String kindAndAliases) {
         List<String> names = Splitter.on(',').splitToList(kindAndAliases);
         String singular = names.get(0).toLowerCase(Locale.ROOT);

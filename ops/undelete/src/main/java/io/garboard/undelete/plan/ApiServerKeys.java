@@ -71,8 +71,8 @@ final class ApiServerKeys {
         if (directory != null
                 && hasUnknownFormat(key, value)
                 && !confirmed.contains(UNKNOWN_FORMAT)
-                && use(directory, UNKNOWN_FORMAT) == Use.ABANDONED) {
-            return Optional.of("it has an unknown format, unlike the live objects of its resource. Check that"
+                && use(directory, UNKNOWN_FORMAT) != Use.USED) {
+            return Optional.of("it has an unknown format, which no live object of its resource has. Check that"
                     + " kube-apiserver reads that format, then give --apiserver-key " + UNKNOWN_FORMAT);
         }
         if (directory == null || confirmed.contains(name) || !isAbandoned(directory, name)) {

@@ -105,7 +105,10 @@ final class Preconditions {
 
     private @Nullable Step checkNamespace(Candidate candidate) throws IOException {
         String namespace = candidate.name().namespace();
-        boolean isObject = candidate.object().isObject() || candidate.isOpaque();
+        // Another program's plain key may lie below the prefix, and only look as if it were in a namespace.
+        boolean isObject = candidate.object().isObject()
+                || KubernetesObject.isEncrypted(candidate.value())
+                || (candidate.isOpaque() && Resource.isKnown(candidate.name().resource()));
         return namespace.isEmpty() || !isObject ? null : require(candidate, registry.key("namespaces", namespace));
     }
 
