@@ -18,6 +18,7 @@ import java.security.ProviderException;
 import java.security.Security;
 import java.security.UnrecoverableKeyException;
 import java.util.Arrays;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -32,11 +33,16 @@ final class Pkcs11Token implements KeyStoreOpener {
     private static final Pattern SESSION_LOST = Pattern.compile(
             "CKR_(SESSION_HANDLE_INVALID|SESSION_CLOSED|USER_NOT_LOGGED_IN|DEVICE_REMOVED|TOKEN_NOT_PRESENT|(KEY|OBJECT)_HANDLE_INVALID)");
 
+    private static final long REPLACE_NANOS = TimeUnit.MINUTES.toNanos(5);
+
     private final Path configFile;
     private final Pin pin;
 
     /** Guarded by this. */
     private @Nullable Provider provider;
+
+    /** When a provider was last discarded; null if none was. Guarded by this. */
+    private @Nullable Long discardedNanos;
 
     /** The last keystore that {@link #provider} has loaded; null if none. */
     private volatile @Nullable KeyStore loaded;
@@ -53,13 +59,12 @@ final class Pkcs11Token implements KeyStoreOpener {
     @Override
     public KeyStore open() throws KeyServiceException, IOException, GeneralSecurityException {
         Provider used = provider();
-        boolean hasWorked = loaded != null;
         try {
             return open(used);
         } catch (IOException e) {
             String reason = reason(e);
             // Vendors also report a lost connection with a general error, or one of their own.
-            if (!isSessionLost(e) && !(hasWorked && reason.matches("(CKR_(?!PIN_)|0x).*"))) {
+            if (!isSessionLost(e) && !(reason.matches("(CKR_(?!PIN_)|0x).*") && mayReplaceProvider())) {
                 throw e;
             }
             discard(used);
@@ -103,6 +108,11 @@ final class Pkcs11Token implements KeyStoreOpener {
         return String.valueOf(Throwables.getRootCause(failure).getMessage());
     }
 
+    /** After a general error. A token that has never worked is misconfigured, and one that is away is tried seldom. */
+    private synchronized boolean mayReplaceProvider() {
+        return loaded != null || (discardedNanos != null && System.nanoTime() - discardedNanos >= REPLACE_NANOS);
+    }
+
     private synchronized void discard(Provider failed) {
         // By identity: providers of one token are equal as maps.
         @SuppressWarnings("ReferenceEquality")
@@ -110,6 +120,7 @@ final class Pkcs11Token implements KeyStoreOpener {
         if (isCurrent) {
             provider = null;
             loaded = null;
+            discardedNanos = System.nanoTime();
             // The next login presents the PIN, which may have changed, so only one call at a time may try it.
             accepted = "";
         }
