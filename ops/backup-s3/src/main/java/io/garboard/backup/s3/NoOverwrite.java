@@ -27,6 +27,7 @@ final class NoOverwrite {
      * @param request sends the request with this value of the header, or without the header for null
      */
     <T> @Nullable T create(S3Client client, String bucket, String key, Function<@Nullable String, T> request) {
+        S3Exception first = null;
         if (!isRejected) {
             try {
                 return request.apply("*");
@@ -36,13 +37,19 @@ final class NoOverwrite {
                 } else if (!REJECTIONS.contains(e.statusCode())) {
                     throw e;
                 }
+                first = e;
             }
         }
         // After a failure the header is tried again, since the server or its policy may have changed.
         isRejected = false;
-        T response = request.apply(null);
-        isRejected = true;
-        return response;
+        try {
+            T response = request.apply(null);
+            isRejected = true;
+            return response;
+        } catch (S3Exception e) {
+            // A bucket that demands the header denies this request, whatever was wrong with the first.
+            throw first != null && e.statusCode() == 403 ? first : e;
+        }
     }
 
     private static boolean exists(S3Client client, String bucket, String key) {
