@@ -226,6 +226,10 @@ class BackupTest {
             awaitMetric(metrics, SAVED_REVISION, revision -> revision == 2);
             server.kill();
             server.deleteData();
+            // With its store in sight, it would not start empty.
+            server.startWithoutWaiting("--backup-config=");
+            server.awaitReady();
+            server.stop();
             server.start();
             awaitMetric(metrics, SAVED_REVISION, revision -> revision == 1);
         }

@@ -45,9 +45,14 @@ class SplitClusterTest {
                     .contains(WARNING);
 
             restoreAlone(first, snapshot);
+            first.start();
             awaitSplit(first.endpoint(), "takes this member for its peer");
 
             restoreAlone(second, snapshot);
+            second.startWithoutWaiting();
+            assertThat(second.awaitEnd()).as(second.logTail()).isEqualTo(4);
+            second.startWithoutWaiting("--force-new-cluster");
+            second.awaitReady();
             awaitSplit(cluster.endpoints(), "m1, m2 are not one cluster");
 
             Await.until(PATIENCE, cluster::logTails, () -> {
@@ -65,7 +70,6 @@ class SplitClusterTest {
         var restore = Tool.GARBOARD.run("snapshot", "restore", snapshot, "--data-dir=" + member.dataDirectory());
         assertThat(restore.exitCode()).as(restore.err()).isZero();
         assertThat(restore.err()).contains(WARNING);
-        member.start();
     }
 
     private static void awaitSplit(String endpoints, String evidence) {
