@@ -125,7 +125,7 @@ final class S3Upload extends BackupStore.NewFile {
     @Override
     public void commit() throws IOException {
         if (uploadId == null) {
-            var unused = store.call(key + " failed to upload", client -> store.noOverwrite()
+            var stored = store.call(key + " failed to upload", client -> store.noOverwrite()
                     .create(
                             client,
                             store.bucket(),
@@ -140,6 +140,9 @@ final class S3Upload extends BackupStore.NewFile {
                                             .contentMD5(md5())
                                             .checksumCRC32(crc32()),
                                     content())));
+            if (stored != null) {
+                requireStored(stored.eTag());
+            }
             return;
         }
         sendPart();
@@ -154,8 +157,28 @@ final class S3Upload extends BackupStore.NewFile {
                                 .uploadId(id)
                                 .ifNoneMatch(condition)
                                 .multipartUpload(all -> all.parts(parts)))));
+        if (completed != null) {
+            requireStored(completed.eTag());
+        }
         // If the object existed, closing discards the parts.
         uploadId = completed == null ? id : null;
+    }
+
+    /**
+     * The SDK takes any reply with status 200 for a success, even a load balancer's placeholder page. S3 returns an ETag
+     * for each stored object, but a proxy may strip it, so a reply without one needs the listing's confirmation.
+     */
+    private void requireStored(@Nullable String etag) throws IOException {
+        if (etag != null && !etag.isBlank()) {
+            return;
+        }
+        String name = key.substring(store.key("").length());
+        if (store.listAfter(name.substring(0, name.length() - 1)).files().stream()
+                .noneMatch(file -> file.name().equals(name))) {
+            throw new IOException("S3 bucket " + store.bucket() + ": " + key
+                    + " failed to upload: the reply has no ETag, and the bucket does not list the object."
+                    + " Check the endpoint, and any proxy before it");
+        }
     }
 
     @Override
