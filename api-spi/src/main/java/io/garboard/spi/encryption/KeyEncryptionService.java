@@ -104,6 +104,14 @@ public interface KeyEncryptionService extends AutoCloseable {
     KeyServiceStatus check() throws KeyServiceException;
 
     /**
+     * Returns a line for {@code garboard status} if the service's credentials are known to expire soon, and otherwise
+     * an empty string. It is called every second, so it must neither block nor contact the service.
+     */
+    default String expiryWarning() {
+        return "";
+    }
+
+    /**
      * Closes connections and wipes any keys in memory. Calls in progress succeed or fail with UNAVAILABLE, and later
      * calls throw {@link IllegalStateException}. Idempotent.
      */

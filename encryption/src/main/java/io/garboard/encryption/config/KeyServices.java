@@ -74,6 +74,14 @@ public record KeyServices(Named current, List<Named> previous) implements AutoCl
         }
     }
 
+    /** Returns the services' warnings of credentials that expire soon. Does not block. */
+    public List<String> expiryWarnings() {
+        return all().stream()
+                .map(each -> each.service.expiryWarning())
+                .filter(warning -> !warning.isEmpty())
+                .toList();
+    }
+
     private List<Named> all() {
         return Stream.concat(Stream.of(current), previous.stream()).toList();
     }

@@ -61,6 +61,11 @@ final class TimedKeyService implements KeyEncryptionService {
         return call("report its status", service::check);
     }
 
+    @Override
+    public String expiryWarning() {
+        return service.expiryWarning();
+    }
+
     private <T> T call(String action, Callable<T> call) throws KeyServiceException {
         try {
             TimedCalls.Worker worker = calls.worker();

@@ -22,6 +22,9 @@ final class TokenRenewal implements AutoCloseable {
     private static final long RETRY_SECONDS_MAX = 60;
     private static final long INTERVAL_SECONDS_MAX = 3600;
 
+    /** How long before its end a token is reported: as long as a certificate. */
+    private static final long NOTICE_SECONDS = TimeUnit.DAYS.toSeconds(14);
+
     private final VaultClient client;
     private final VaultToken token;
     private final LongSupplier nanoTime;
@@ -34,6 +37,8 @@ final class TokenRenewal implements AutoCloseable {
     private long retrySeconds;
     private String status = "";
     private String lastWarning = "";
+
+    private volatile String expiryWarning = "";
 
     TokenRenewal(VaultClient client, VaultToken token, LongSupplier nanoTime) {
         this.client = client;
@@ -64,6 +69,7 @@ final class TokenRenewal implements AutoCloseable {
                 scheduledToken = current;
                 ttlSeconds = 0;
                 retrySeconds = 0;
+                expiryWarning = "";
             } else if (nanoTime.getAsLong() - dueNanos < 0) {
                 return status;
             }
@@ -84,6 +90,11 @@ final class TokenRenewal implements AutoCloseable {
         }
     }
 
+    /** Says why the token is about to expire; empty if that is not known. Does not wait for a renewal. */
+    String expiryWarning() {
+        return expiryWarning;
+    }
+
     private static long clamp(long seconds, long max) {
         return Math.max(1, Math.min(seconds, max));
     }
@@ -99,9 +110,19 @@ final class TokenRenewal implements AutoCloseable {
             warn("was not renewed (status " + response.statusCode()
                     + "): check that Vault is unsealed and the token is valid"
                     + " and renewable, or set renewToken: false");
+            // Vault also refuses to renew a token that never expires, and an outage has a problem of its own.
+            if (ttlSeconds > 0 && response.statusCode() < 500) {
+                expiryWarning = "The token for " + client.name() + " is no longer renewed (status "
+                        + response.statusCode() + ")";
+            }
             return false;
         }
-        if (granted > 0 && granted < ttlSeconds) {
+        boolean isCapped = granted > 0 && granted < ttlSeconds;
+        expiryWarning = isCapped && granted < NOTICE_SECONDS
+                ? "The token for " + client.name() + " is reaching its maximum TTL: it had " + granted
+                        + " s left at its last renewal"
+                : "";
+        if (isCapped) {
             warn("is reaching its maximum TTL: replace it, preferably with a periodic token");
         } else {
             lastWarning = "";

@@ -184,6 +184,11 @@ final class VaultKeyService implements KeyEncryptionService {
         return new KeyServiceStatus(keyId(latest), client.name() + token);
     }
 
+    @Override
+    public String expiryWarning() {
+        return renewal == null ? "" : renewal.expiryWarning();
+    }
+
     private void checkOpen() {
         if (closed) {
             throw new IllegalStateException("closed");

@@ -92,4 +92,38 @@ final class TokenRenewalTest {
             assertThat(vault.requests()).containsOnly("POST /v1/auth/token/renew-self");
         }
     }
+
+    @Test
+    void aTokenNearItsMaximumTtlIsReportedUntilItIsReplaced() throws Exception {
+        attemptsUntil(51);
+        assertThat(renewal.expiryWarning()).isEmpty();
+        vault.setTokenSeconds(60);
+        attemptsUntil(101);
+        assertThat(renewal.expiryWarning()).contains("maximum TTL", "60 s");
+        Files.writeString(vault.tokenFile(), "another");
+        attemptsUntil(102);
+        assertThat(renewal.expiryWarning()).isEmpty();
+    }
+
+    @Test
+    void aMaximumTtlThatIsWeeksAwayIsNotReported() throws Exception {
+        vault.setTokenSeconds(32 * 86_400);
+        attemptsUntil(1);
+        vault.setTokenSeconds(31 * 86_400);
+        nowSeconds = 86_400;
+        assertThat(attemptsUntil(86_401)).hasSize(1);
+        assertThat(renewal.expiryWarning()).isEmpty();
+    }
+
+    @Test
+    void aRefusedRenewalIsReportedOnlyForATokenThatExpires() throws Exception {
+        vault.answer(new FakeVault.Reply(400, "{}"));
+        attemptsUntil(1);
+        assertThat(renewal.expiryWarning()).isEmpty();
+        vault.answer(null);
+        attemptsUntil(2);
+        vault.answer(new FakeVault.Reply(403, "{}"));
+        attemptsUntil(60);
+        assertThat(renewal.expiryWarning()).contains("no longer renewed");
+    }
 }

@@ -80,6 +80,10 @@ public final class EncryptedStore implements BackupStore {
         this.keys = keys;
     }
 
+    public KeyServices keyServices() {
+        return keys;
+    }
+
     public static boolean isEncrypted(StoredFile file) {
         return file.name().endsWith(SUFFIX);
     }

@@ -44,6 +44,11 @@ public final class MeteredKeyService implements KeyEncryptionService {
     }
 
     @Override
+    public String expiryWarning() {
+        return service.expiryWarning();
+    }
+
+    @Override
     public void close() {
         service.close();
     }

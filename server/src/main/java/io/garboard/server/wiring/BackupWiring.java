@@ -253,6 +253,9 @@ final class BackupWiring implements AutoCloseable {
         if (running != null) {
             new BackupStoreCheck(running, selfManaged, writersFull).run(found);
         }
+        if (store instanceof EncryptedStore encrypted) {
+            new KeyServiceCheck("--backup-config", encrypted.keyServices()).run(found);
+        }
     }
 
     String savedFull() {

@@ -186,7 +186,12 @@ final class EncryptionWiring implements AutoCloseable {
     }
 
     Check check() {
-        return new KeyringCheck(encryption, unwrapper);
+        return found -> {
+            new KeyringCheck(encryption, unwrapper).run(found);
+            if (unwrapper != null) {
+                new KeyServiceCheck("--encryption-config", unwrapper.editor().services()).run(found);
+            }
+        };
     }
 
     MemberEncryption encryption() {
