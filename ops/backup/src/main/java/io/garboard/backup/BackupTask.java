@@ -85,11 +85,11 @@ public final class BackupTask implements AutoCloseable {
         capture = new ChangeCapture(member, spool, config.changesEvery(), hold, clock);
         upload = new ChangeUpload(spool, store);
         timelines = new TimelineKeeper(member, spool, store, config, clock, timelineIds);
-        expiry = new Expiry(member, store, config, clock, timelines);
+        expiry = new Expiry(member, store, config, clock, timelines, restorer);
         fulls = new FullBackup(member, spool, store, config, clock, timelines, expiry, hold);
         tests = new TestRestore(member, spool, fulls, store, config, restorer, clock);
         keys = new KeyCheck(spool, store, config.testEvery(), restorer, clock);
-        probe = new StoreProbe(spool, store, config.changesEvery(), clock);
+        probe = new StoreProbe(spool, store, config.changesEvery(), restorer, clock);
         sharing = new SharingCheck(store, clock);
         claims = new ClaimCheck(spool, capture, store, config.changesEvery(), clock);
         timelineLoop = new BackupLoop("timeline", timelines::followLeadership);
@@ -173,6 +173,11 @@ public final class BackupTask implements AutoCloseable {
         return timeline().map(timeline -> timeline.saved().revision()).orElse(0L);
     }
 
+    /** Whether this member is the backup writer, and knows of no backup that can be restored. Thread-safe. */
+    public boolean lacksBackup() {
+        return timeline().filter(timeline -> timeline.saved().revision() == 0).isPresent();
+    }
+
     /** Returns the name of the newest full backup; empty if this member is not the backup writer. Thread-safe. */
     public String savedFull() {
         return timeline()
@@ -229,7 +234,7 @@ public final class BackupTask implements AutoCloseable {
                 .map(BackupLoop::error)
                 .filter(error -> !error.isEmpty())
                 .findFirst()
-                .orElse("");
+                .orElse(timeline().isPresent() ? expiry.error() : "");
     }
 
     /** Returns why backups wait for the cluster's encryption; empty if they do not. Thread-safe. */

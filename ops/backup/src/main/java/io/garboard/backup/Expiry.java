@@ -1,12 +1,12 @@
 package io.garboard.backup;
 
+import io.garboard.config.ErrorText;
 import io.garboard.core.command.BackupTimeline;
 import io.garboard.spi.backup.BackupStore;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -20,8 +20,6 @@ final class Expiry {
 
     private static final Logger LOG = LoggerFactory.getLogger(Expiry.class);
     private static final Duration WHILE_FAILING = Duration.ofHours(1);
-    /** After this many refused deletes, the store is taken to refuse them all. */
-    private static final int REFUSALS_MAX = 100;
 
     /** A placeholder timeline id, since a store that is out of space may prevent starting a real timeline. */
     private static final String NEXT_TIMELINE = "next";
@@ -31,6 +29,7 @@ final class Expiry {
     private final BackupConfig config;
     private final InstantSource clock;
     private final TimelineKeeper keeper;
+    private final TestRestore.Restorer restorer;
     private final Interval interval = new Interval();
 
     /** When uploads began to fail. Reset if failures are an hour apart, since the clock may have jumped. */
@@ -38,7 +37,16 @@ final class Expiry {
 
     private final Interval sinceFailure = new Interval();
 
-    Expiry(SavedMember member, BackupStore store, BackupConfig config, InstantSource clock, TimelineKeeper keeper) {
+    private volatile String error = "";
+
+    Expiry(
+            SavedMember member,
+            BackupStore store,
+            BackupConfig config,
+            InstantSource clock,
+            TimelineKeeper keeper,
+            TestRestore.Restorer restorer) {
+        this.restorer = restorer;
         this.member = member;
         this.store = store;
         this.config = config;
@@ -103,6 +111,7 @@ final class Expiry {
 
     private void delete(Catalog catalog, String timeline, Instant now, Duration extension) throws IOException {
         interval.begin(clock.instant());
+        error = "";
         try {
             deleteUnencrypted(catalog, timeline, now, extension);
         } finally {
@@ -110,7 +119,9 @@ final class Expiry {
             delete(
                     store,
                     catalog,
-                    config.retention().plus(extension).expired(catalog, timeline, now, new Fallbacks(store)));
+                    config.retention()
+                            .plus(extension)
+                            .expired(catalog, timeline, now, new Fallbacks(file -> store, restorer)));
         }
     }
 
@@ -126,51 +137,45 @@ final class Expiry {
         UnencryptedBackups backups = new UnencryptedBackups(Catalog.outline(plain), encrypted);
         Catalog all = backups.all();
         Set<BackupFile> unencrypted = Set.copyOf(backups.plain().files());
-        Fallbacks fallbacks = new Fallbacks(file -> unencrypted.contains(file) ? plain : store);
+        Fallbacks fallbacks = new Fallbacks(file -> unencrypted.contains(file) ? plain : store, restorer);
         List<String> expired = config.retention()
                 .plus(Collections.max(List.of(extension, jumps(all, timeline, now))))
                 .expired(all, timeline, now, fallbacks);
         delete(plain, backups.plain(), backups.select(expired, timeline));
     }
 
-    private static void delete(BackupStore store, Catalog catalog, List<String> expired) throws IOException {
+    private void delete(BackupStore store, Catalog catalog, List<String> expired) throws IOException {
         Map<String, BackupFile> spans = catalog.files().stream()
                 .filter(BackupFile::isSpan)
                 .collect(Collectors.toMap(BackupFile::name, span -> span));
-        int deleted = 0;
-        List<IOException> refusals = new ArrayList<>();
+        DeletePass pass = new DeletePass(store);
         for (String entry : expired) {
             // Links come last. Without them, a file that is left would look like another lineage.
-            if (!refusals.isEmpty() && TimelineLink.parse(entry).isPresent()) {
+            if (pass.firstRefusal() != null && TimelineLink.parse(entry).isPresent()) {
                 break;
             }
             BackupFile span = spans.get(entry);
             for (String name : span == null
                     ? List.of(entry)
                     : Outline.list(store, span).stream().map(BackupFile::name).toList()) {
-                deleted += tryDelete(store, name, refusals) ? 1 : 0;
+                pass.delete(name);
             }
         }
-        if (deleted > 0) {
-            LOG.info("backup: expired files deleted: files={}", deleted);
+        pass.flush();
+        if (pass.deleted() > 0) {
+            LOG.info("backup: expired files deleted: files={}", pass.deleted());
         }
-        if (!refusals.isEmpty()) {
-            throw refusals.get(0);
+        IOException refusal = pass.firstRefusal();
+        if (refusal != null && pass.isAllRefused()) {
+            error = "expiry: the store deletes none of the expired files: " + ErrorText.of(refusal);
+        }
+        if (refusal != null) {
+            throw refusal;
         }
     }
 
-    /** Deletes a file. A refusal is only recorded while the store still lists, since it may concern just that file. */
-    private static boolean tryDelete(BackupStore store, String name, List<IOException> refusals) throws IOException {
-        try {
-            store.delete(name);
-            return true;
-        } catch (IOException e) {
-            refusals.add(e);
-            if (refusals.size() > REFUSALS_MAX) {
-                throw e;
-            }
-            var unused = StoreListing.size(store, name);
-            return false;
-        }
+    /** Returns the error of the last pass if the store refused many deletes and allowed none; otherwise empty. */
+    String error() {
+        return error;
     }
 }

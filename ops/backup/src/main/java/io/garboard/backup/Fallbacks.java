@@ -1,5 +1,7 @@
 package io.garboard.backup;
 
+import com.google.protobuf.ByteString;
+import io.garboard.core.command.EncryptionState;
 import io.garboard.spi.backup.ArchivedFileException;
 import io.garboard.spi.backup.BackupStore;
 import java.io.IOException;
@@ -7,15 +9,17 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Reads a full backup that {@link Retention} relies on, before the backups that could replace it are deleted. A passed
- * self-test would not do: most full backups have none, and a file can be damaged later. Not thread-safe.
+ * self-test would not do: most full backups have none, and a file or its key can be lost later. Not thread-safe.
  */
 final class Fallbacks implements Retention.Reliance {
 
@@ -29,68 +33,101 @@ final class Fallbacks implements Retention.Reliance {
 
     private enum State {
         INTACT,
+        /** Intact, but its keyring cannot be unwrapped now, so it may restore everything except the Secrets. */
+        LOCKED,
         LOST,
         UNKNOWN
     }
 
+    private record Reading(State state, ByteString keyring) {
+        Reading(State state) {
+            this(state, ByteString.EMPTY);
+        }
+    }
+
     private final Function<BackupFile, BackupStore> stores;
-    private final Map<BackupFile, State> states = new HashMap<>();
+    private final TestRestore.Restorer restorer;
+    private final Map<BackupFile, Reading> readings = new HashMap<>();
+    private final Map<ByteString, State> keyrings = new HashMap<>();
     private int outages;
 
-    Fallbacks(BackupStore store) {
-        this(file -> store);
-    }
-
     /** @param stores gives the store that has a file */
-    Fallbacks(Function<BackupFile, BackupStore> stores) {
+    Fallbacks(Function<BackupFile, BackupStore> stores, TestRestore.Restorer restorer) {
         this.stores = stores;
+        this.restorer = restorer;
     }
 
-    /** Returns the first intact candidate, and a few before it that an outage keeps from being read. */
+    /**
+     * Returns the first candidate that restores with its Secrets. Of those before it, returns a few that an outage
+     * keeps from being read, and the first of each keyring that cannot be unwrapped, since its key may come back.
+     */
     @Override
     public List<BackupFile> choose(List<BackupFile> candidates) {
         List<BackupFile> needed = new ArrayList<>();
+        Set<ByteString> locked = new HashSet<>();
+        int unknown = 0;
         for (BackupFile candidate : candidates) {
-            State state = states.computeIfAbsent(candidate, this::read);
-            if (state != State.LOST) {
+            Reading reading = readings.computeIfAbsent(candidate, this::read);
+            State state = reading.state();
+            if (state == State.LOCKED ? locked.add(reading.keyring()) : state != State.LOST) {
                 needed.add(candidate);
             }
-            if (state == State.INTACT || needed.size() == UNKNOWN_MAX) {
+            if (state == State.INTACT || (state == State.UNKNOWN && ++unknown == UNKNOWN_MAX)) {
                 break;
             }
         }
         return needed;
     }
 
-    private State read(BackupFile full) {
+    private Reading read(BackupFile full) {
         if (outages >= OUTAGES_MAX) {
-            return State.UNKNOWN;
+            return new Reading(State.UNKNOWN);
         }
         BackupStore store = stores.apply(full);
         if (store instanceof EncryptedStore encrypted) {
             encrypted.forgetReadingKey();
         }
         try {
-            // Reading to the end checks gzip's CRC, and the authentication tags of an encrypted file.
-            return Evidence.read(store, full, stored -> {
+            EncryptionState encryption = Evidence.read(store, full, stored -> {
                 try (InputStream in = BackupDownload.decompressing(stored)) {
+                    EncryptionState state =
+                            full.keys().epoch() == 0 ? EncryptionState.getDefaultInstance() : restorer.encryptionOf(in);
+                    // Reading to the end checks gzip's CRC, and the authentication tags of an encrypted file.
                     in.transferTo(OutputStream.nullOutputStream());
-                    return State.INTACT;
+                    return state;
                 }
             });
+            ByteString keyring = encryption.getKeyring();
+            return new Reading(
+                    keyring.isEmpty() ? State.INTACT : keyrings.computeIfAbsent(keyring, first -> unwrap(encryption)),
+                    keyring);
         } catch (IOException e) {
             if (e.getCause() instanceof ArchivedFileException) {
                 // It cannot be checked at any later time either.
-                return State.INTACT;
+                return new Reading(State.INTACT);
             }
-            LOG.warn(
-                    "backup: retention keeps another full backup for the same time, if there is one: {}",
-                    e.getMessage());
+            warn(e);
             if (e instanceof UnreadableBackupException) {
-                return State.LOST;
+                return new Reading(State.LOST);
             }
             outages++;
-            return State.UNKNOWN;
+            return new Reading(State.UNKNOWN);
         }
+    }
+
+    private State unwrap(EncryptionState encryption) {
+        try {
+            restorer.unwrap(encryption.toByteString());
+            return State.INTACT;
+        } catch (IOException e) {
+            warn(e);
+            return State.LOCKED;
+        }
+    }
+
+    private static void warn(IOException failure) {
+        LOG.warn(
+                "backup: retention keeps another full backup for the same time, if there is one: {}",
+                failure.getMessage());
     }
 }

@@ -38,6 +38,9 @@ final class SavedChain {
     /** When the newest backup file was last confirmed to match the member's state. */
     private Instant confirmed = Instant.EPOCH;
 
+    /** Whether the keyring of the newest restorable state needs a key that is lost. */
+    private boolean locked;
+
     private boolean auditPending;
     /** Whether {@link #outgrown} is up to date. */
     private boolean outgrownKnown;
@@ -119,6 +122,17 @@ final class SavedChain {
         }
     }
 
+    /** Returns a file's size as it was uploaded or last listed; 0 if unknown. Encryption makes an upload larger. */
+    synchronized long sizeBytes(BackupFile file) {
+        return sizes.getOrDefault(file, 0L);
+    }
+
+    synchronized void setSizeBytes(BackupFile file, long sizeBytes) {
+        if (files.contains(file)) {
+            sizes.put(file, sizeBytes);
+        }
+    }
+
     /** Records that nothing has changed since a file was captured. Ignored until the file is in the store. */
     synchronized void confirm(BackupFile captured, Instant now) {
         if (captured.index() <= newestIndex && !auditPending) {
@@ -138,7 +152,7 @@ final class SavedChain {
         return auditPending;
     }
 
-    /** Marks a file as not restorable, because a self-test failed on it or its key is lost. */
+    /** Marks a file as not restorable, because it is damaged, a self-test failed on it or its key is lost. */
     synchronized void markUnreadable(BackupFile file) {
         unreadable.add(file);
     }
@@ -150,6 +164,20 @@ final class SavedChain {
 
     synchronized List<BackupFile> chain() {
         return chain;
+    }
+
+    /** Sets whether the Secrets cannot be restored. A new full backup would not help, but a rewrapped keyring does. */
+    synchronized void setLocked(boolean lacksKey) {
+        locked = lacksKey;
+    }
+
+    synchronized boolean isLocked() {
+        return locked;
+    }
+
+    /** Returns the chain up to its first file that is known not to be restorable. */
+    synchronized List<BackupFile> readableChain() {
+        return chain.stream().takeWhile(file -> !unreadable.contains(file)).toList();
     }
 
     /** Whether the files from the full backup to the newest known file have no gap. */
@@ -182,6 +210,6 @@ final class SavedChain {
     }
 
     private Optional<BackupFile> restorable() {
-        return chain.stream().takeWhile(file -> !unreadable.contains(file)).reduce((first, second) -> second);
+        return locked ? Optional.empty() : readableChain().stream().reduce((first, second) -> second);
     }
 }

@@ -3,18 +3,24 @@ package io.garboard.backup;
 import io.garboard.backup.EncryptedStore.FileKey;
 import io.garboard.spi.backup.BackupStore;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.file.NoSuchFileException;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks that the newest backup files can still be opened, and that the key service still has their keys. A successful
- * upload proves neither: it may go to an empty mount point, or use a cached data key. Confined to one thread.
+ * Checks that the newest backup files can still be opened and have kept their size, and that the key service still has
+ * their keys. A successful upload proves none of that: it may go to an empty mount point or to a file server that
+ * crashes, or use a cached data key. Confined to one thread.
  */
 final class StoreProbe {
 
@@ -25,11 +31,21 @@ final class StoreProbe {
     /** The most change files that one probe opens. For more, listing the store is cheaper. */
     private static final int FILES_MAX = 16;
 
+    private static final int PROBES_PER_SIZING = 10;
+    private static final Duration SIZE_EVERY_MAX = Duration.ofMinutes(5);
+
     private final ChangeSpool spool;
     private final BackupStore store;
+    private final KeyringProbe keyring;
     private final Duration every;
     private final InstantSource clock;
     private final Interval interval = new Interval();
+    private final Duration sizeEvery;
+    private final Interval sizings = new Interval();
+    private @Nullable Timeline sizedFor;
+
+    /** A listed file that could not be read. Each probe tries it again, however many files have followed it. */
+    private @Nullable BackupFile unopened;
 
     /** The newest probed file. The next probe opens it again, to detect that the store has been swapped. */
     private @Nullable BackupFile newest;
@@ -37,10 +53,17 @@ final class StoreProbe {
     private @Nullable BackupFile full;
     private @Nullable FileKey fullKey;
 
-    StoreProbe(ChangeSpool spool, BackupStore store, Duration changesEvery, InstantSource clock) {
+    StoreProbe(
+            ChangeSpool spool,
+            BackupStore store,
+            Duration changesEvery,
+            TestRestore.Restorer restorer,
+            InstantSource clock) {
+        this.keyring = new KeyringProbe(store, restorer);
         this.spool = spool;
         this.store = store;
         this.every = changesEvery.multipliedBy(CHANGE_INTERVALS_PER_PROBE);
+        this.sizeEvery = Collections.min(List.of(SIZE_EVERY_MAX, every.multipliedBy(PROBES_PER_SIZING)));
         this.clock = clock;
     }
 
@@ -50,16 +73,20 @@ final class StoreProbe {
             return;
         }
         SavedChain saved = timeline.saved();
-        List<BackupFile> chain = saved.chain();
-        if (chain.isEmpty() || saved.isRejected(chain.get(0))) {
+        List<BackupFile> chain = saved.readableChain();
+        if (chain.isEmpty()) {
             return;
         }
         interval.begin(clock.instant());
         BackupFile probed = newest;
+        boolean isThorough = !timeline.equals(sizedFor) || sizings.isOver(sizeEvery, clock.instant());
         try {
-            Set<FileKey> keys = open(saved, chain);
-            if (store instanceof EncryptedStore encrypted) {
+            Set<FileKey> keys = open(timeline, chain, isThorough);
+            if (store instanceof EncryptedStore encrypted && !saved.isRejected(chain.get(0))) {
                 check(encrypted, keys, saved, chain.get(0));
+            }
+            if (isThorough || saved.isLocked() || saved.needsFull()) {
+                checkKeyring(saved);
             }
         } catch (IOException e) {
             // Retry the same files, so that the outage is reported until they pass.
@@ -67,6 +94,36 @@ final class StoreProbe {
             newest = probed;
             throw e;
         }
+    }
+
+    private void checkKeyring(SavedChain saved) throws IOException {
+        List<BackupFile> chain = saved.readableChain();
+        try {
+            if (!chain.isEmpty()) {
+                keyring.check(saved, StoredLineage.end(chain));
+            }
+        } catch (UnreadableBackupException e) {
+            replace(saved, chain.get(0), e);
+        } catch (OutageException e) {
+            leaveToAudit(saved, e);
+        }
+    }
+
+    /** TimelineKeeper's audit distinguishes a lost file from an outage, and reports both. */
+    private static void leaveToAudit(SavedChain saved, IOException failure) {
+        LOG.debug("backup: probe failed: {}", failure.toString());
+        saved.auditPending(true);
+    }
+
+    /** Ends the chain before a damaged file, and requests a full backup. */
+    private void replace(SavedChain saved, BackupFile first, UnreadableBackupException damage) {
+        saved.markUnreadable(damage.file());
+        saved.reject(first);
+        spool.countGap();
+        LOG.error("backup: {}. Taking a new full backup", damage.getMessage());
+        // An earlier file may be damaged too.
+        sizedFor = null;
+        interval.end();
     }
 
     private void check(EncryptedStore encrypted, Set<FileKey> keys, SavedChain saved, BackupFile first)
@@ -91,7 +148,8 @@ final class StoreProbe {
     }
 
     /** Opens the newest backup files, and returns their wrapped data keys and that of the full backup. */
-    private Set<FileKey> open(SavedChain saved, List<BackupFile> chain) throws OutageException {
+    private Set<FileKey> open(Timeline timeline, List<BackupFile> chain, boolean isThorough) throws OutageException {
+        SavedChain saved = timeline.saved();
         long from = newest == null ? 0 : newest.index();
         List<BackupFile> files =
                 chain.stream().filter(file -> file.index() >= from).toList();
@@ -102,6 +160,9 @@ final class StoreProbe {
         }
         Set<FileKey> keys = new LinkedHashSet<>();
         try {
+            if (unopened != null && chain.contains(unopened)) {
+                readIfListed(unopened);
+            }
             if (!chain.get(0).equals(full)) {
                 fullKey = open(chain.get(0));
                 full = chain.get(0);
@@ -115,32 +176,68 @@ final class StoreProbe {
                     keys.add(key);
                 }
             }
+            if (isThorough) {
+                checkSizes(timeline, chain);
+            }
         } catch (OutageException e) {
             throw e;
+        } catch (UnreadableBackupException e) {
+            replace(saved, chain.get(0), e);
         } catch (IOException e) {
-            // Leave it to TimelineKeeper's audit, which distinguishes a lost file from an outage, and reports both.
-            LOG.debug("backup: probe failed: {}", e.toString());
-            saved.auditPending(true);
+            leaveToAudit(saved, e);
         }
         return keys;
     }
 
+    /** Finds older files that have been emptied or cut short, which the audit would take for intact by their names. */
+    private void checkSizes(Timeline timeline, List<BackupFile> chain) throws IOException {
+        Map<BackupFile, Long> listed = StoreListing.sizes(store, chain);
+        for (BackupFile file : chain) {
+            long sizeBytes = listed.getOrDefault(file, 0L);
+            if (sizeBytes == 0 || sizeBytes < timeline.saved().sizeBytes(file)) {
+                readIfListed(file);
+            }
+            timeline.saved().setSizeBytes(file, sizeBytes);
+        }
+        sizedFor = timeline;
+        sizings.begin(clock.instant());
+    }
+
     private @Nullable FileKey open(BackupFile file) throws IOException {
         try {
-            if (store instanceof EncryptedStore encrypted) {
-                return encrypted.wrappedKey(file.name());
-            }
-            store.open(file.name()).close();
-            return null;
+            return openStart(file);
         } catch (IOException e) {
-            // The audit only lists the store, so it would find nothing wrong with a listed file.
-            if (StoreListing.size(store, file.name()).isPresent()) {
-                throw new OutageException(
-                        "the store lists backup file " + file.name() + ", but it cannot be opened: "
-                                + UnreadableBackupException.reason(e),
-                        e);
-            }
-            throw e;
+            readIfListed(file);
+            return openStart(file);
         }
+    }
+
+    private @Nullable FileKey openStart(BackupFile file) throws IOException {
+        if (store instanceof EncryptedStore encrypted) {
+            return encrypted.wrappedKey(file.name());
+        }
+        try (InputStream stored = store.open(file.name())) {
+            BackupDownload.decompressing(stored).close();
+            return null;
+        }
+    }
+
+    /**
+     * Reads a suspect file to its end.
+     *
+     * @throws UnreadableBackupException if it is damaged
+     * @throws OutageException if the store lists it, but does not deliver it
+     */
+    private void readIfListed(BackupFile file) throws IOException {
+        if (StoreListing.size(store, file.name()).isEmpty()) {
+            throw new NoSuchFileException(file.name());
+        }
+        unopened = file;
+        var unused = Evidence.read(store, file, stored -> {
+            try (InputStream in = BackupDownload.decompressing(stored)) {
+                return in.transferTo(OutputStream.nullOutputStream());
+            }
+        });
+        unopened = null;
     }
 }

@@ -2,9 +2,11 @@ package io.garboard.backup;
 
 import com.google.protobuf.ByteString;
 import io.garboard.config.ErrorText;
+import io.garboard.core.command.EncryptionState;
 import io.garboard.etcd.rpc.HashKVResponse;
 import io.garboard.spi.backup.BackupStore;
 import java.io.IOException;
+import java.io.InputStream;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -59,6 +61,11 @@ public final class TestRestore {
          * @throws MissingKeyException if its key encryption key is lost
          */
         void unwrap(ByteString keyring) throws IOException;
+
+        /** Reads the encryption state from a decompressed backup file, for {@link #unwrap}. */
+        default EncryptionState encryptionOf(InputStream snapshot) throws IOException {
+            return SavedKeyring.of(snapshot);
+        }
     }
 
     /** A pending test: the full backup to start from, and the member's hash that the restored data must match. */

@@ -53,6 +53,9 @@ class BackupModelTest {
                 "expiries",
                 "unencrypted expiries",
                 "trimmed keys",
+                "lost KEKs",
+                "statuses",
+                "statuses without a backup",
                 "gaps");
     }
 

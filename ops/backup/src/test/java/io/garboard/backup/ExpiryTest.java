@@ -141,7 +141,7 @@ class ExpiryTest {
         SteppedWriter writer = new SteppedWriter(directory, store);
         List<BackupFile> fulls = age(writer, 10, 100);
         store.down = true;
-        Fallbacks fallbacks = new Fallbacks(store);
+        Fallbacks fallbacks = new Fallbacks(file -> store, new LineRestorer(store));
         assertThat(fallbacks.choose(fulls.subList(0, 3))).hasSize(3);
         long requests = store.requests;
 
@@ -160,5 +160,68 @@ class ExpiryTest {
         assertThatThrownBy(() -> writer.backUpNow(4)).hasMessageContaining("refuses to delete");
 
         assertThat(Catalog.read(refusing).files()).contains(fulls.get(0)).doesNotContain(fulls.get(1));
+    }
+
+    @Test
+    void aDayKeepsTheBackupThatWasRescuedFromALostKek() throws Exception {
+        SteppedWriter writer = new SteppedWriter(directory, store, "keep: 900s");
+        writer.member.wrapWith("lost");
+        List<BackupFile> locked =
+                List.of(writer.backUpNow(1), writer.backUpNow(2), writer.backUpNow(3), writer.backUpNow(4));
+        writer.lostKeks.add("lost");
+        writer.member.wrapWith("new");
+        List<BackupFile> rescued = age(writer, 10, 80);
+
+        assertThat(store.files)
+                .containsKeys(locked.get(0).name(), rescued.get(0).name())
+                .doesNotContainKeys(locked.get(1).name(), rescued.get(1).name());
+    }
+
+    @Test
+    void aBackupWithoutItsKekStillStandsInForADamagedOne() throws Exception {
+        SteppedWriter writer = new SteppedWriter(directory, store, "keep: 900s");
+        writer.member.wrapWith("lost");
+        writer.lostKeks.add("lost");
+        damage(writer.backUpNow(1));
+        List<BackupFile> later = age(writer, 10, 80);
+
+        assertThat(store.files).containsKey(later.get(0).name());
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {99, 100, 103, 199, 200, 350})
+    void theFilesAfterAHeldRangeExpire(int held) throws Exception {
+        PromiseStore refusing = new PromiseStore(null, 1000);
+        SteppedWriter writer = new SteppedWriter(directory, refusing, "keep: 3600s", "keepDaily: 0s");
+        for (int revision = 1; revision <= held + 130; revision++) {
+            writer.save(revision);
+            if (revision == held) {
+                refusing.holdAll();
+            }
+        }
+        BackupFile base = writer.backUpNow(held + 131);
+        writer.pass(Duration.ofHours(2));
+
+        assertThatThrownBy(() -> writer.backUpNow(1000)).hasMessageContaining("refuses to delete");
+
+        assertThat(Catalog.read(refusing).files())
+                .noneMatch(file -> file.revision() > held && file.compareTo(base) < 0);
+        assertThat(writer.task.error()).isEmpty();
+    }
+
+    @Test
+    void aStoreThatDeletesNothingIsReported() throws Exception {
+        PromiseStore refusing = new PromiseStore(null, 1000);
+        SteppedWriter writer = new SteppedWriter(directory, refusing, "keep: 3600s", "keepDaily: 0s");
+        for (int revision = 1; revision <= 150; revision++) {
+            writer.save(revision);
+        }
+        writer.backUpNow(151);
+        refusing.holdAll();
+        writer.pass(Duration.ofHours(2));
+
+        assertThatThrownBy(() -> writer.backUpNow(152)).hasMessageContaining("refuses to delete");
+
+        assertThat(writer.task.error()).contains("deletes none of the expired files");
     }
 }

@@ -12,19 +12,26 @@ import io.garboard.core.service.BackupService;
 import io.garboard.core.service.ResponseCallback;
 import io.garboard.core.service.SnapshotInfo;
 import io.garboard.core.service.SnapshotStream;
+import io.garboard.encryption.keyring.Keyring;
 import io.garboard.etcd.rpc.HashKVResponse;
 import io.garboard.etcd.rpc.SnapshotResponse;
 import io.garboard.spi.backup.BackupStore;
+import io.garboard.spi.encryption.WrappedKey;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.zip.GZIPInputStream;
 import org.jspecify.annotations.Nullable;
 
 /** A member whose revisions are lines of text; what it gives out as its state are those lines. */
 final class FakeMember implements BackupService {
+
+    /** Starts the first line of a file whose member has a keyring. The rest of that line is the encryption state. */
+    private static final String KEYS = "keys ";
 
     final List<String> lines = new ArrayList<>();
     boolean chosen = true;
@@ -45,6 +52,50 @@ final class FakeMember implements BackupService {
     void setUsers(String changed) {
         users = changed;
         otherEntries++;
+    }
+
+    /** Wraps the keyring with this key encryption key, as {@code rotate-kek} does. */
+    void wrapWith(String kek) {
+        long version = encryption.getVersion() + 1;
+        Keyring.Epoch epoch = Keyring.Epoch.of(
+                1, Keyring.Algorithm.HKDF_SHA256_AES_256_GCM, "fake", new WrappedKey(kek, new byte[1]), Instant.EPOCH);
+        Keyring keyring = new Keyring(Keyring.Id.read(new byte[Keyring.Id.SIZE_BYTES], 0), version, 1, List.of(epoch));
+        encryption = EncryptionState.newBuilder()
+                .setVersion(version)
+                .setKeyring(ByteString.copyFrom(keyring.toBytes()))
+                .build();
+        setUsers("with " + kek);
+    }
+
+    /** Returns the key encryption key that a state's Secrets need; empty if there is none. */
+    static String kekOf(EncryptionState state) {
+        try {
+            return state.getKeyring().isEmpty()
+                    ? ""
+                    : Keyring.parse(state.getKeyring().toByteArray())
+                            .inUse()
+                            .get(0)
+                            .keyId();
+        } catch (Keyring.FormatException e) {
+            throw new AssertionError(e);
+        }
+    }
+
+    /** Returns the encryption state in a decompressed file. */
+    static EncryptionState encryptionOf(InputStream text) throws IOException {
+        String first =
+                new String(text.readAllBytes(), UTF_8).lines().findFirst().orElse("");
+        return first.startsWith(KEYS)
+                ? EncryptionState.parseFrom(HexFormat.of().parseHex(first.substring(KEYS.length())))
+                : EncryptionState.getDefaultInstance();
+    }
+
+    static EncryptionState encryptionOf(BackupStore store, BackupFile file) throws IOException {
+        return Evidence.read(store, file, content -> {
+            try (InputStream in = BackupDownload.decompressing(content)) {
+                return encryptionOf(in);
+            }
+        });
     }
 
     @Override
@@ -117,7 +168,10 @@ final class FakeMember implements BackupService {
         for (BackupFile file : chain) {
             List<String> lines = Evidence.read(store, file, content -> {
                 try (InputStream in = new GZIPInputStream(new ByteArrayInputStream(content.readAllBytes()))) {
-                    return new String(in.readAllBytes(), UTF_8).lines().toList();
+                    return new String(in.readAllBytes(), UTF_8)
+                            .lines()
+                            .filter(line -> !line.startsWith(KEYS))
+                            .toList();
                 }
             });
             assert file.after() <= restored.size() : "a gap before " + file;
@@ -141,8 +195,10 @@ final class FakeMember implements BackupService {
         OnePiece(SnapshotInfo info, List<String> lines, long after, @Nullable EtcdError failure) {
             this.info = info;
             this.revision = lines.size();
-            this.text =
-                    String.join("\n", lines.subList((int) after, lines.size())).getBytes(UTF_8);
+            String keys = info.encryption().getKeyring().isEmpty()
+                    ? ""
+                    : KEYS + HexFormat.of().formatHex(info.encryption().toByteArray()) + "\n";
+            this.text = (keys + String.join("\n", lines.subList((int) after, lines.size()))).getBytes(UTF_8);
             this.failure = failure;
         }
 

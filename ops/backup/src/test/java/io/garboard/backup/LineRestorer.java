@@ -4,7 +4,10 @@ import com.google.protobuf.ByteString;
 import io.garboard.core.command.EncryptionState;
 import io.garboard.spi.backup.BackupStore;
 import java.io.IOException;
+import java.io.InputStream;
+import java.util.HashSet;
 import java.util.Optional;
+import java.util.Set;
 
 /** Restores what a {@link FakeMember} gave out. */
 final class LineRestorer implements TestRestore.Restorer {
@@ -15,6 +18,8 @@ final class LineRestorer implements TestRestore.Restorer {
     private final BackupStore store;
     /** Whether the key is gone that every backup needs. */
     boolean keyIsGone;
+
+    Set<String> lostKeks = new HashSet<>();
 
     LineRestorer(BackupStore store) {
         this.store = store;
@@ -28,8 +33,14 @@ final class LineRestorer implements TestRestore.Restorer {
 
     @Override
     public void unwrap(ByteString keyring) throws IOException {
-        if (keyIsGone || !keyring.equals(KEYRING)) {
+        String kek = FakeMember.kekOf(EncryptionState.parseFrom(keyring));
+        if (keyIsGone || (kek.isEmpty() ? !keyring.equals(KEYRING) : lostKeks.contains(kek))) {
             throw new MissingKeyException("it needs key 1", new IOException("gone"));
         }
+    }
+
+    @Override
+    public EncryptionState encryptionOf(InputStream snapshot) throws IOException {
+        return FakeMember.encryptionOf(snapshot);
     }
 }

@@ -17,13 +17,14 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Function;
 
-/** The four promises of docs/backup-restore.md. The expected values come from the run's records, not the catalog. */
+/** The five promises of docs/backup-restore.md. The expected values come from the run's records, not the catalog. */
 record PromiseChecks(PromiseRun run) {
 
     private static final String RESTORE = "promise 1: a restore gives what was asked for, or says what it leaves out";
     static final String RETENTION = "promise 2: what retention promises can be restored";
     private static final String GAPS = "promise 3: a gap has a cause, and is counted";
     private static final String RECOVERY = "promise 4: a working store gets backups, and keeps others' files";
+    private static final String STATUS = "promise 5: what status calls restorable restores, with its Secrets";
     private static final Duration FOR_EVER = Duration.ofDays(10_000);
 
     /** A finished restore: its data, and everything that the command warns of. */
@@ -135,7 +136,19 @@ record PromiseChecks(PromiseRun run) {
             }
         }
         List<BackupFile> own = lineage.own(good);
-        promised.addAll(periods(own, now.minus(keep.daily()), day -> "day " + day));
+        promised.addAll(periods(own, now));
+        periods(
+                        own.stream()
+                                .filter(file -> !run.lostKeks.contains(run.keks.get(file)))
+                                .toList(),
+                        now)
+                .forEach(period -> promised.add(period + " with its Secrets"));
+        return promised;
+    }
+
+    private List<String> periods(List<BackupFile> own, Instant now) {
+        Retention keep = run.settings().config().retention();
+        List<String> promised = new ArrayList<>(periods(own, now.minus(keep.daily()), day -> "day " + day));
         promised.addAll(periods(
                 own,
                 now.minus(keep.weekly()),
@@ -149,6 +162,34 @@ record PromiseChecks(PromiseRun run) {
                 .filter(file -> file.isFull() && file.time().isAfter(since))
                 .map(file -> period.apply(LocalDate.ofInstant(file.time(), ZoneOffset.UTC)))
                 .toList();
+    }
+
+    /** Call once the writer's checks have had their turn. Damage within a file is left to the self-test. */
+    void checkStatus(BackupTask writer) {
+        long revision = writer.savedRevision();
+        if (revision == 0) {
+            run.count("statuses without a backup");
+            return;
+        }
+        Timeline timeline = writer.timeline().orElseThrow();
+        List<BackupFile> chain = timeline.saved().readableChain();
+        if (run.store.present().stream()
+                .anyMatch(saved -> chain.contains(saved.file()) && run.store.subtlyDamaged.contains(saved.name()))) {
+            return;
+        }
+        BackupFile end = StoredLineage.end(chain);
+        assertThat(mustRestore(STATUS, run.settings(), new RestoreTarget.AtRevision(revision), end.timeline())
+                        .lines())
+                .as(STATUS)
+                .isEqualTo(run.current().member.lines.subList(0, (int) revision));
+        try {
+            assertThat(FakeMember.kekOf(FakeMember.encryptionOf(run.open(run.settings()), end)))
+                    .as(STATUS)
+                    .isNotIn(run.lostKeks.isEmpty() ? Set.of("no key") : run.lostKeks);
+        } catch (IOException e) {
+            throw new AssertionError(STATUS, e);
+        }
+        run.count("statuses");
     }
 
     /** Call once the writer has caught up with a working store. */

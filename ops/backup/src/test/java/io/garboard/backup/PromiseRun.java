@@ -4,10 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.garboard.backup.PromiseStore.Saved;
+import io.garboard.core.command.EncryptionState;
 import io.garboard.encryption.config.KeyServices;
 import io.garboard.encryption.local.LocalKeyFile;
 import io.garboard.spi.backup.BackupStore;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -16,9 +18,11 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 
@@ -35,6 +39,10 @@ final class PromiseRun {
     final PromiseStore store;
     final List<PromiseLineage> lineages = new ArrayList<>();
     final Map<BackupFile, Long> gapsWhenSaved = new HashMap<>();
+    /** The key encryption key that each full backup's Secrets need. */
+    final Map<BackupFile, String> keks = new HashMap<>();
+
+    final Set<String> lostKeks = new HashSet<>();
     Instant now = START;
 
     private final Path directory;
@@ -49,7 +57,11 @@ final class PromiseRun {
 
     private final boolean damagesFiles;
     private final boolean switchesKeyService;
+    private final boolean hasSecrets;
     private int writer;
+    private int failedSteps;
+    /** Whether a file has vanished, which the writer may notice only at its next audit. */
+    private boolean awaitsAudit;
 
     PromiseRun(long seed, Path directory, Map<String, Integer> tally) throws IOException {
         this.random = new SplittableRandom(seed);
@@ -60,10 +72,12 @@ final class PromiseRun {
         store.forbidsOverwriting = random.nextBoolean();
         damagesFiles = random.nextBoolean();
         switchesKeyService = random.nextBoolean();
+        hasSecrets = random.nextBoolean();
     }
 
     void run() throws Exception {
         lineages.add(new PromiseLineage());
+        wrapKeyring();
         write();
         versions.add(PromiseSettings.draw(random, Map.of(), drawKeyFiles()));
         restart();
@@ -80,7 +94,7 @@ final class PromiseRun {
     }
 
     private void event() throws Exception {
-        switch (random.nextInt(24)) {
+        switch (random.nextInt(28)) {
             case 0, 1, 2, 3 -> write();
             case 4, 5 -> work();
             case 6, 7, 8, 9 -> passTime();
@@ -95,6 +109,9 @@ final class PromiseRun {
             case 17, 18 -> disturbStore();
             case 19, 20 -> restoreSomething();
             case 21 -> goBack();
+            case 22 -> loseKek();
+            case 23 -> loseNewFile();
+            case 24, 25 -> askStatus();
             default -> settle();
         }
     }
@@ -117,12 +134,16 @@ final class PromiseRun {
             step.run();
         } catch (IOException e) {
             assertThat(e).hasMessageContaining("the store");
+            failedSteps++;
         }
         task().timeline()
                 .map(Timeline::id)
                 .filter(id -> !current().timelines.contains(id))
                 .ifPresent(current().timelines::add);
         store.history.subList(firstNew, store.history.size()).forEach(saved -> gapsWhenSaved.put(saved.file(), gaps()));
+        store.history.subList(firstNew, store.history.size()).stream()
+                .filter(saved -> saved.file().isFull())
+                .forEach(saved -> keks.put(saved.file(), FakeMember.kekOf(current().member.encryption)));
         checks.checkDeletions(before);
     }
 
@@ -174,7 +195,7 @@ final class PromiseRun {
                     new SavedMember(current().member, 7, directory.resolve("none"), directory.resolve("changes")),
                     opened,
                     settings().config(),
-                    new Restorer(opened),
+                    new Restorer(opened, lostKeks),
                     PlaintextHold.NONE,
                     () -> now,
                     random::nextLong));
@@ -240,9 +261,65 @@ final class PromiseRun {
         store.down = !store.down && random.nextInt(4) == 0;
         store.losesNextReply |= random.nextInt(3) == 0;
         store.refusesNextDelete |= random.nextInt(6) == 0;
+        if (random.nextInt(12) == 0) {
+            store.holdAll();
+        }
         List<Saved> files = store.present();
         if (damagesFiles && !files.isEmpty()) {
             store.damage(any(files), random.nextBoolean());
+        }
+    }
+
+    private void wrapKeyring() {
+        if (hasSecrets) {
+            current().member.wrapWith("kek-" + lostKeks.size());
+        }
+    }
+
+    /** The members still have the data keys in memory, and the operator rescues them with a new key. */
+    private void loseKek() throws InterruptedException {
+        if (hasSecrets) {
+            lostKeks.add("kek-" + lostKeks.size());
+            wrapKeyring();
+            count("lost KEKs");
+            if (random.nextBoolean()) {
+                var unused = backUpNow();
+            }
+        }
+    }
+
+    /** Empties or deletes one of the last files, which the newest chain is likely to need. */
+    private void loseNewFile() throws IOException {
+        List<Saved> files = store.present();
+        if (damagesFiles && !files.isEmpty()) {
+            Saved victim = any(files.subList(Math.max(0, files.size() - 4), files.size()));
+            if (random.nextInt(3) == 0) {
+                store.lose(victim);
+                awaitsAudit = true;
+            } else {
+                store.empty(victim);
+            }
+        }
+    }
+
+    /** Gives the writer the time for its checks, but not for the full backup that would mend what they find. */
+    private void askStatus() throws InterruptedException {
+        BackupTask task = task();
+        int failedBefore = failedSteps;
+        now = now.plus(Duration.ofMinutes(5));
+        step(task.timelines::followLeadership);
+        step(task.capture::step);
+        step(task.upload::step);
+        // A probe stops at the first damaged file, and an audit may shorten the chain that the next one judges.
+        for (long gaps = -1; gaps != task.gaps(); ) {
+            gaps = task.gaps();
+            now = now.plus(settings().config().changesEvery().multipliedBy(3));
+            step(task.probe::step);
+            step(task.timelines::followLeadership);
+        }
+        // A failed step is the problem backup_failing.
+        if (failedSteps == failedBefore) {
+            checks.checkStatus(task);
         }
     }
 
@@ -285,6 +362,7 @@ final class PromiseRun {
             PromiseLineage next = new PromiseLineage();
             next.member.restoreFrom(owner(restored.plan().end().timeline()).member, restored.plan());
             lineages.add(next);
+            wrapKeyring();
             restart();
         }
     }
@@ -293,6 +371,10 @@ final class PromiseRun {
     private void settle() throws InterruptedException {
         store.down = false;
         store.losesNextReply = false;
+        if (awaitsAudit) {
+            awaitsAudit = false;
+            askStatus();
+        }
         for (int i = 0; i < 2; i++) {
             now = now.plus(settings().config().changesEvery());
             work();
@@ -381,14 +463,26 @@ final class PromiseRun {
         tally.merge(what, 1, Integer::sum);
     }
 
-    private record Restorer(BackupStore store) implements TestRestore.Restorer {
+    private record Restorer(BackupStore store, Set<String> lostKeks) implements TestRestore.Restorer {
         @Override
         public Optional<TestRestore.Restored> restore(RestorePlan plan, long compactRevision) throws IOException {
-            return Optional.of(new TestRestore.Restored(
-                    FakeMember.restore(store, plan.chain(), plan.revision()).hashCode(), ByteString.EMPTY));
+            int hash = FakeMember.restore(store, plan.chain(), plan.revision()).hashCode();
+            ByteString keyring = FakeMember.encryptionOf(store, plan.end()).toByteString();
+            unwrap(keyring);
+            return Optional.of(new TestRestore.Restored(hash, keyring));
         }
 
         @Override
-        public void unwrap(ByteString keyring) {}
+        public void unwrap(ByteString keyring) throws IOException {
+            String kek = FakeMember.kekOf(EncryptionState.parseFrom(keyring));
+            if (lostKeks.contains(kek)) {
+                throw new MissingKeyException("it needs " + kek, new IOException("gone"));
+            }
+        }
+
+        @Override
+        public EncryptionState encryptionOf(InputStream snapshot) throws IOException {
+            return FakeMember.encryptionOf(snapshot);
+        }
     }
 }

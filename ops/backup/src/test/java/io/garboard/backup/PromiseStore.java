@@ -28,6 +28,9 @@ final class PromiseStore implements BackupStore {
 
     final List<Saved> history = new ArrayList<>();
     final Set<String> damaged = new HashSet<>();
+    /** The damaged files that only a complete read is sure to tell from intact ones. */
+    final Set<String> subtlyDamaged = new HashSet<>();
+
     boolean down;
     boolean forbidsOverwriting;
     boolean losesNextReply;
@@ -70,6 +73,7 @@ final class PromiseStore implements BackupStore {
 
     void damage(Saved saved, boolean truncates) throws IOException {
         if (damaged.add(saved.name())) {
+            subtlyDamaged.add(saved.name());
             byte[] content;
             try (InputStream in = store.open(saved.name())) {
                 content = in.readAllBytes();
@@ -77,6 +81,24 @@ final class PromiseStore implements BackupStore {
             content[content.length - 6] ^= 1;
             put(saved.name(), truncates ? Arrays.copyOf(content, content.length / 2) : content);
         }
+    }
+
+    /** Leaves a file empty, as a file server's crash does. */
+    void empty(Saved saved) throws IOException {
+        damaged.add(saved.name());
+        subtlyDamaged.remove(saved.name());
+        put(saved.name(), new byte[0]);
+    }
+
+    /** Deletes a file behind the writer's back. */
+    void lose(Saved saved) throws IOException {
+        store.delete(saved.name());
+        names.remove(saved.name());
+    }
+
+    /** Refuses from now on to delete any of the present backups, as a legal hold does. */
+    void holdAll() {
+        present().forEach(saved -> undeletable.add(saved.name()));
     }
 
     private void check() throws IOException {

@@ -6,7 +6,9 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.SplittableRandom;
 
 /** A {@link FakeMember}'s backup task, whose steps and clock a test drives. Two that do the same write the same files. */
@@ -18,6 +20,8 @@ final class SteppedWriter {
     BackupStore store;
     BackupTask task;
     PlaintextHold hold = PlaintextHold.NONE;
+
+    final Set<String> lostKeks = new HashSet<>();
 
     private final Path directory;
     private final BackupConfig config;
@@ -35,11 +39,13 @@ final class SteppedWriter {
     }
 
     void restart() throws IOException {
+        LineRestorer restorer = new LineRestorer(store);
+        restorer.lostKeks = lostKeks;
         task = new BackupTask(
                 new SavedMember(member, 7, directory.resolve("none"), directory.resolve("changes")),
                 store,
                 config,
-                new LineRestorer(store),
+                restorer,
                 hold,
                 () -> now,
                 ids::nextLong);

@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -93,7 +94,11 @@ class StoreProbeTest {
     }
 
     private void assertRestorable() throws Exception {
-        try (BackupStore store = open()) {
+        assertRestorable(open());
+    }
+
+    private void assertRestorable(BackupStore store) throws Exception {
+        try (store) {
             Catalog catalog = Catalog.read(store);
             RestorePlan plan = RestorePlan.of(catalog, catalog.heads(), new RestoreTarget.Newest());
             assertThat(FakeMember.restore(store, plan.chain(), plan.revision())).isEqualTo(member.lines);
@@ -200,5 +205,52 @@ class StoreProbeTest {
         assertThat(fullBackups()).isEqualTo(2);
         assertThat(task.gaps()).isZero();
         assertThat(task.unreadableFiles()).isZero();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "true, 0, 0, false", "false, 0, 0, false", "true, 20, 0, false", "false, 20, 0, false",
+        "true, 20, 0, true", "false, 20, 0, true", "true, 40, 0.9, false", "false, 20, 0.9, false"
+    })
+    void aShortenedChangeFileCausesOneFullBackup(boolean isEncrypted, int laterFiles, double left, boolean restarts)
+            throws Exception {
+        files.files.clear();
+        start(isEncrypted ? open() : files);
+        run(4, true);
+        String name = files.files.keySet().stream()
+                .filter(each -> each.contains("_after-"))
+                .reduce((first, second) -> second)
+                .orElseThrow();
+        run(laterFiles, true);
+        files.files.put(name, Arrays.copyOf(files.content(name), (int) (files.content(name).length * left)));
+        if (restarts) {
+            start(isEncrypted ? open() : files);
+        }
+        run(laterFiles == 0 ? 5 : 35, true);
+
+        assertRestorable(isEncrypted ? open() : files);
+        assertThat(fullBackups()).isEqualTo(2);
+        assertThat(task.gaps()).isOne();
+    }
+
+    @Test
+    void aFileThatCannotBeOpenedIsNotForgotten() throws Exception {
+        run(1, true);
+        files.archived.add(files.files.lastKey());
+        for (int i = 0; i < 40; i++) {
+            now = now.plusSeconds(3);
+            assertThatThrownBy(() -> run(1, true)).isInstanceOf(OutageException.class);
+        }
+    }
+
+    @Test
+    void aWriterKnowsWhenEveryFileIsGone() throws Exception {
+        assertThat(task.lacksBackup()).isFalse();
+        files.files.keySet().removeIf(name -> name.contains(".db.gz"));
+        now = now.plusSeconds(3);
+        task.probe.step();
+        task.timelines.followLeadership();
+
+        assertThat(task.lacksBackup()).isTrue();
     }
 }
