@@ -74,6 +74,7 @@ public final class HttpPeerNetwork implements PeerNetwork {
         this.tls = config.tls() == null ? null : new PeerTls(config.tls());
         if (tls != null) {
             tls.register(meters);
+            tls.tryRenewals(flags.advertised());
         }
         this.metrics = new PeerMetrics(meters, config.memberId());
         this.clients = new PeerClients(config.timing(), tls);
@@ -187,6 +188,11 @@ public final class HttpPeerNetwork implements PeerNetwork {
     /** Describes the last peer rejected for being from another cluster or restore; empty if none was recently. */
     public Optional<String> foreignCaller() {
         return foreign.recent();
+    }
+
+    /** Says why the peers would refuse this member's renewed certificate; empty if nothing speaks against it. */
+    public Optional<String> certificateFault() {
+        return tls == null ? Optional.empty() : tls.certificateFault();
     }
 
     /** Returns why a member is unreachable; empty if it is connected, or if no attempt has failed yet. */

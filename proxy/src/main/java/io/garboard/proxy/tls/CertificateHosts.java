@@ -36,6 +36,15 @@ final class CertificateHosts {
         }
     }
 
+    /** Checks a caller's certificate against its address, if that needs no DNS: it must not name only other addresses. */
+    static void checkCaller(X509Certificate certificate, String host) throws CertificateException {
+        if (NetUtil.createByteArrayFromIpAddressString(host) != null
+                && names(certificate, DNS_NAME).isEmpty()
+                && !names(certificate, IP_ADDRESS).isEmpty()) {
+            checkServer(certificate, host);
+        }
+    }
+
     private static List<String> names(X509Certificate certificate, int type) throws CertificateParsingException {
         Collection<List<?>> names = certificate.getSubjectAlternativeNames();
         return names == null

@@ -57,7 +57,7 @@ final class CertificateTrust extends X509ExtendedTrustManager implements Resumab
         }
     }
 
-    private void check(X509Certificate[] chain, Usage usage) throws CertificateException {
+    void check(X509Certificate[] chain, Usage usage) throws CertificateException {
         List<X509Certificate> authorities = trusted.get();
         if (authorities.isEmpty() && usage == Usage.CLIENT) {
             throw new CertificateException("no trusted CA is configured for client certificates");

@@ -5,7 +5,10 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.channel.Channel;
 import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
+import java.time.Instant;
 import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
 import org.jspecify.annotations.Nullable;
@@ -13,17 +16,40 @@ import org.jspecify.annotations.Nullable;
 /** The server and client sides of TLS between members. The files are reloaded at runtime. Thread-safe. */
 public final class PeerTls {
 
+    private static final String HTTPS = "https://";
+
     private final PeerTlsConfig config;
     private final ReloadingTls server;
     private final ReloadingTls client;
+    private final AllowedNames allowed;
+    private volatile @Nullable PeerTrial trial;
 
     /** Loads the TLS files. If one cannot be read or used, the exception's message names it. */
     public PeerTls(PeerTlsConfig config) throws IOException {
         this.config = config;
         // As in etcd, the allowed names apply to both incoming and outgoing connections.
-        AllowedNames allowed = new AllowedNames(config.allowedCommonNames(), config.allowedHostnames());
+        this.allowed = new AllowedNames(config.allowedCommonNames(), config.allowedHostnames());
         this.server = new ReloadingTls(config.server(), allowed, true, InstantSource.system());
         this.client = new ReloadingTls(config.client(), allowed, false, InstantSource.system());
+    }
+
+    /** From now on, tries each change of the files as the peers will. Pass this member's own peer URLs. */
+    public void tryRenewals(List<String> peerUrls) {
+        List<String> hosts = peerUrls.stream()
+                .filter(url -> url.startsWith(HTTPS))
+                // Not java.net.URI, which finds no host in a name with an underscore.
+                .map(url -> url.substring(HTTPS.length())
+                        .replaceFirst(":\\d+/?$", "")
+                        .replaceAll("[\\[\\]]", ""))
+                .toList();
+        PeerTrial first = new PeerTrial(config, allowed, server, client, hosts);
+        first.run(Instant.now());
+        trial = first;
+    }
+
+    /** Says why the peers would refuse this member's next connection, after {@link #tryRenewals}. */
+    public Optional<String> certificateFault() {
+        return Optional.ofNullable(trial).flatMap(PeerTrial::fault);
     }
 
     public void register(MeterRegistry registry) {
@@ -69,5 +95,6 @@ public final class PeerTls {
     public void reloadIfChanged() {
         server.reloadIfChanged();
         client.reloadIfChanged();
+        Optional.ofNullable(trial).ifPresent(renewed -> renewed.run(Instant.now()));
     }
 }

@@ -201,6 +201,19 @@ public final class ReloadingTls implements TlsProvider {
         }
     }
 
+    /** Returns this side's current certificates, leaf first; empty if there is none. */
+    List<X509Certificate> chain() {
+        return identity.get().map(TlsKeyPair::certificateChain).orElse(List.of());
+    }
+
+    List<X509Certificate> authorities() {
+        return trusted.get();
+    }
+
+    Set<BigInteger> revokedSerials() {
+        return revoked.get();
+    }
+
     private CertificateTrust trust(@Nullable String serverName) {
         return new CertificateTrust(trusted::get, revoked::get, allowed, clock, serverName);
     }

@@ -20,7 +20,9 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 import javax.security.auth.x500.X500Principal;
 import org.bouncycastle.asn1.x509.BasicConstraints;
+import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
 import org.bouncycastle.asn1.x509.Extension;
+import org.bouncycastle.asn1.x509.KeyPurposeId;
 import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
 import org.bouncycastle.cert.jcajce.JcaX509v2CRLBuilder;
 import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
@@ -56,7 +58,12 @@ public final class TestAuthority {
     }
 
     private X509Certificate write(
-            X500Principal subject, KeyPair subjectKeys, boolean authority, List<String> hosts, Instant notAfter) {
+            X500Principal subject,
+            KeyPair subjectKeys,
+            boolean authority,
+            List<String> hosts,
+            Instant notAfter,
+            KeyPurposeId... usages) {
         try {
             var builder = new JcaX509v3CertificateBuilder(
                             name,
@@ -68,6 +75,9 @@ public final class TestAuthority {
                     .addExtension(Extension.basicConstraints, true, new BasicConstraints(authority));
             if (!hosts.isEmpty()) {
                 builder.addExtension(Extension.subjectAlternativeName, false, SelfSigned.names(hosts));
+            }
+            if (usages.length > 0) {
+                builder.addExtension(Extension.extendedKeyUsage, false, new ExtendedKeyUsage(usages));
             }
             return new JcaX509CertificateConverter().getCertificate(builder.build(signer()));
         } catch (GeneralSecurityException | IOException e) {
@@ -99,6 +109,14 @@ public final class TestAuthority {
     /** One for a subject with more, or less, than one common name. */
     public TlsKeyPair issue(X500Principal subject, String... hosts) {
         return issueUntil(now.plus(Duration.ofHours(1)), subject, hosts);
+    }
+
+    /** One with a single extended key usage. */
+    public TlsKeyPair issueOnlyFor(KeyPurposeId usage, String subject, String... hosts) {
+        KeyPair subjectKeys = newKeys();
+        return TlsKeyPair.of(
+                subjectKeys.getPrivate(),
+                write(named(subject), subjectKeys, false, List.of(hosts), now.plus(Duration.ofHours(1)), usage));
     }
 
     /** One that is not valid any more. */
