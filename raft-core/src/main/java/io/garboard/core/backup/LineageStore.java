@@ -100,6 +100,12 @@ public final class LineageStore {
         return next.build();
     }
 
+    /** Returns whether a file was captured since the last bootstrap or restore. May be called on any thread. */
+    public boolean hasOwnBackup() throws StorageException {
+        return read().getTimelinesList().stream()
+                .anyMatch(timeline -> !timeline.getRestored() && timeline.getIndex() > 0);
+    }
+
     private BackupLineage read() throws StorageException {
         try (RowReader rows = storage.readWaiting()) {
             byte[] row = rows.get(Tables.META, ROW);

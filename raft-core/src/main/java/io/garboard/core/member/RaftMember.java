@@ -2,6 +2,7 @@ package io.garboard.core.member;
 
 import com.google.protobuf.ByteString;
 import io.garboard.core.apply.ReplicatedState;
+import io.garboard.core.backup.LineageStore;
 import io.garboard.core.compaction.AutoCompaction;
 import io.garboard.core.datadir.Exclusion;
 import io.garboard.core.datadir.Markers;
@@ -442,6 +443,11 @@ public final class RaftMember implements Member, AutoCloseable {
         return services.backup();
     }
 
+    /** Returns whether a backup was taken since the cluster was bootstrapped or restored. Reads the backend. */
+    public boolean hasHadBackups() throws StorageException {
+        return new LineageStore(state.storage()).hasOwnBackup();
+    }
+
     /** Makes later compactions wait, for a limited time, until backups have saved the revisions to be removed. */
     public void saveBeforeCompactions(PendingChanges changes) {
         services.compactions().waitFor(changes);
@@ -525,7 +531,7 @@ public final class RaftMember implements Member, AutoCloseable {
         services.close();
         state.storage().close(backend -> {
             // Without a stored key index, the next start reads every row and handles the corruption.
-            if (scrub.hasFoundCorruption()) {
+            if (scrub.hasFoundCorruption() || services.space().defragmenter.hasFoundDamage()) {
                 LocalRows.delete(backend);
             } else {
                 state.store().storeIndex(backend);

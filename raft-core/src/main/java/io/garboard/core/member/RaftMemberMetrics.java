@@ -119,7 +119,9 @@ final class RaftMemberMetrics implements MemberMetrics {
             case APPLY_STALLED -> node.status().applyStalled() ? 1 : 0;
             case ENGINE_REBUILDING -> snapshots.isRebuilding() ? 1 : 0;
             case ENGINE_REPLACED -> memberStorage.replacesCorrupt() ? 1 : 0;
-            case ENGINE_DAMAGED_ROWS -> scrub.corruptRows();
+            case ENGINE_DAMAGED_ROWS ->
+                Math.max(scrub.corruptRows(), services.space().defragmenter.hasFoundDamage() ? 1 : 0);
+            case PURGE_STALLED -> services.space().purge.isStalled() ? 1 : 0;
             case LOG_REPAIRED -> node.status().logRepaired() ? 1 : 0;
             case LOG_LACKS_ENTRIES -> node.status().lacksEntries() ? 1 : 0;
         };

@@ -77,6 +77,7 @@ final class LogRetention {
      * is being sent. Also starts a new segment if the last has too many entries. Call only while no fsync runs.
      */
     void purge(long purgeIndex, long durableIndex, List<MemberProgress> progress) throws IOException {
+        log.retryDeletion();
         boolean wanted = purgeIndex >= log.firstIndex() && purgeIndex <= log.lastIndex();
         long start = log.lastSegmentStart();
         if ((wanted && start < purgeIndex) || log.lastIndex() - start > SEGMENT_ENTRIES_MAX) {

@@ -292,7 +292,9 @@ public final class OutgoingSnapshots implements SnapshotSender {
         try {
             disk.delete(path);
         } catch (IOException e) {
-            LOG.warn("cannot delete {}, the next start will: {}", path, e.toString());
+            // The file is a copy of the backend, so it may hold plaintext that a purge is meant to erase.
+            LOG.warn("cannot delete {}, retrying in a minute: {}", path, e.toString());
+            worker.executeAfter(RETENTION_NANOS, () -> delete(path));
         }
     }
 

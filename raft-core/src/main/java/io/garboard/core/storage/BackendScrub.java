@@ -56,7 +56,7 @@ public final class BackendScrub {
         this.onCorruption = onCorruption;
     }
 
-    /** Returns the number of corrupt rows and tables that the last complete pass found. Thread-safe. */
+    /** Returns the number of corrupt rows and tables that the last pass found, or the current one if more. */
     public long corruptRows() {
         return corruptRows;
     }
@@ -164,10 +164,13 @@ public final class BackendScrub {
         }
     }
 
+    @SuppressWarnings("NonAtomicVolatileUpdate") // one thread writes at a time
     private void reportCorruption(StorageException e) {
         // An unchecked exception from the backend is no evidence of corruption.
         UncheckedBackendFailure.rethrow(e);
         corruptInPass++;
+        // A pass over a large backend takes hours.
+        corruptRows = Math.max(corruptRows, corruptInPass);
         hasFoundCorruption = true;
         lastError = String.valueOf(e.getMessage());
         onCorruption.accept(e);

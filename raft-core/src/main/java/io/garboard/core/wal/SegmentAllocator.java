@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
  * Preallocates the next zero-filled segment file, so that appends need not wait for one, and deletes old segments in
  * the background. If no file is ready when one is needed, a small one is created synchronously.
  *
- * <p>Call {@link #allocate}, {@link #delete} and {@link #close} on the WAL's thread. Other work runs on the executor.
+ * <p>Call {@link #allocate}, {@link #delete}, {@link #retryDeletion} and {@link #close} on the WAL's thread. Other work runs on the executor.
  */
 final class SegmentAllocator {
 
@@ -41,6 +41,10 @@ final class SegmentAllocator {
     /** The number of tasks that are queued or running on the executor. */
     private int tasks;
 
+    /** Whether the oldest of {@link #obsolete} has resisted deletion. Confined to the executor. */
+    private boolean isDeletionFailing;
+
+    private volatile boolean isRetryDue;
     private volatile boolean closed;
 
     SegmentAllocator(Disk disk, Path directory, WalOptions options, Executor background) {
@@ -165,6 +169,14 @@ final class SegmentAllocator {
         });
     }
 
+    /** Repeats a deletion that has failed. An idle WAL drops no further segment, which would repeat it too. */
+    void retryDeletion() {
+        if (isRetryDue) {
+            isRetryDue = false;
+            run(this::deleteObsolete);
+        }
+    }
+
     /** Stops at the first failure, because deleting a later segment would leave a gap in the WAL. */
     private void deleteObsolete() {
         try {
@@ -175,12 +187,17 @@ final class SegmentAllocator {
                     disk.fsyncDirectory(directory);
                 }
                 obsolete.removeFirst();
+                isDeletionFailing = false;
             }
         } catch (IOException e) {
-            LOG.warn(
-                    "cannot delete old WAL segment {}, later ones are kept until a retry succeeds: {}",
-                    obsolete.getFirst(),
-                    e.toString());
+            if (!isDeletionFailing) {
+                LOG.warn(
+                        "cannot delete old WAL segment {}, later ones are kept until a retry succeeds: {}",
+                        obsolete.getFirst(),
+                        e.toString());
+            }
+            isDeletionFailing = true;
+            isRetryDue = true;
         }
     }
 

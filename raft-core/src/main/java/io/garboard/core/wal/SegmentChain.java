@@ -176,6 +176,10 @@ final class SegmentChain implements Closeable {
         }
     }
 
+    void retryDeletion() {
+        allocator.retryDeletion();
+    }
+
     private void removeFirst() throws IOException {
         Segment segment = segments.removeFirst();
         segment.close();

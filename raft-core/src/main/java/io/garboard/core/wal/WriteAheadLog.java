@@ -366,6 +366,11 @@ public final class WriteAheadLog implements LogReader, Closeable {
         append(List.of(), null, true);
     }
 
+    /** Tries again, in the background, to delete dropped segments whose deletion has failed. Cheap if there is none. */
+    public void retryDeletion() {
+        segments.retryDeletion();
+    }
+
     /** Drops the segments that hold only entries up to {@code index}, inclusive. The last segment is always kept. */
     public void dropUpTo(long index) throws IOException {
         if (index != lastIndex()) {

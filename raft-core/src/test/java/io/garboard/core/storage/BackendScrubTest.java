@@ -75,6 +75,19 @@ class BackendScrubTest {
     }
 
     @Test
+    void damageCountsBeforeThePassHasEnded() throws Exception {
+        BufferedStorage storage = new BufferedStorage(
+                ChecksummedStorage.of(backend),
+                BufferLimits.DEFAULT,
+                new BackendCommitLoop(threads, () -> 0L, DurationObserver.NONE, (failure, attempts) -> Decision.STOP));
+        put(backend, Tables.KEY, 0, new byte[VALUE_BYTES]);
+        BackendScrub scrub = new BackendScrub(storage, false, damages::add);
+        scrub.tick();
+        threads.runAll();
+        assertThat(scrub.corruptRows()).isOne();
+    }
+
+    @Test
     void scrubStartsAtOnceIfStartupDidNotReadAllRows() throws Exception {
         BufferedStorage storage = new BufferedStorage(
                 ChecksummedStorage.of(backend),

@@ -256,6 +256,19 @@ class WalCrashTest {
     }
 
     @Test
+    void aFailedDeletionIsRetriedInAnIdleLog() throws IOException {
+        WriteAheadLog log = fixture.create();
+        log.append(entries(1, 3, 1, 50), state(1, 0), true);
+        fixture.disk.refuseDeletion(fixture.disk.segments(DIRECTORY).get(0));
+        log.reset(new LogPosition(100, 7), state(8, 100));
+        log.retryDeletion();
+        assertThat(fixture.disk.segments(DIRECTORY)).hasSize(2);
+        fixture.disk.refuseDeletion(null);
+        log.retryDeletion();
+        assertThat(fixture.disk.segments(DIRECTORY)).hasSize(1);
+    }
+
+    @Test
     void aSegmentThatLostItsEndIsRefusedIfAnotherFollows() throws IOException {
         WriteAheadLog log = fixture.create();
         for (int i = 1; i <= 60; i++) {

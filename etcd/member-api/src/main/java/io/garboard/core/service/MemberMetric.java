@@ -70,7 +70,11 @@ public enum MemberMetric {
     ENGINE_DAMAGED_ROWS(
             Type.GAUGE,
             MetricNames.DAMAGED_ROWS,
-            "Corrupt rows found by the last full scan of the backend, in a single-member cluster."),
+            "Corrupt rows found by the last scan or defragmentation of the backend, in a single-member cluster."),
+    PURGE_STALLED(
+            Type.GAUGE,
+            MetricNames.PURGE_STALLED,
+            "1 while the erasure of replaced plaintext and keys has been failing for over ten minutes."),
     LOG_REPAIRED(Type.GAUGE, MetricNames.WAL_REPAIRED, "1 if the WAL was corrupt when this process started."),
     LOG_LACKS_ENTRIES(
             Type.GAUGE,

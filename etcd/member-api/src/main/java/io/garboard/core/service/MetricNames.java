@@ -17,6 +17,7 @@ public final class MetricNames {
     public static final String ENCRYPTION_ENABLED = "garboard_encryption_enabled";
     public static final String EPOCHS_IN_USE = "garboard_encryption_epochs_in_use";
     public static final String UNREADABLE_ROWS = "garboard_encryption_unreadable_rows";
+    public static final String PURGE_STALLED = "garboard_purge_stalled";
     public static final String DAMAGED_ROWS = "garboard_engine_damaged_rows";
     public static final String BACKEND_REPLACED = "garboard_engine_replaced";
     public static final String INDEX_HEAP = "garboard_index_heap_bytes";

@@ -35,6 +35,7 @@ public final class Defragmenter implements AutoCloseable {
     private final AtomicInteger jobs = new AtomicInteger();
 
     private volatile boolean stopping;
+    private volatile boolean hasFoundDamage;
 
     Defragmenter(MemberThreads threads, BufferedStorage storage, BooleanSupplier hasOtherVoters, FaultHandler faults) {
         this.storage = storage;
@@ -101,6 +102,11 @@ public final class Defragmenter implements AutoCloseable {
         });
     }
 
+    /** Returns whether a defragmentation has met corruption, and no rewrite has succeeded since. */
+    public boolean hasFoundDamage() {
+        return hasFoundDamage;
+    }
+
     boolean isBusy() {
         return jobs.get() > 0;
     }
@@ -129,6 +135,9 @@ public final class Defragmenter implements AutoCloseable {
                 callback.fail(EtcdError.STOPPED);
                 return;
             }
+            if (rewritten) {
+                hasFoundDamage = false;
+            }
             long freedBytes = Math.max(0, beforeBytes - storage.size().allocatedBytes());
             if (rewritten || freedBytes > 0) {
                 LOG.info("defragmented: freedBytes={}", freedBytes);
@@ -142,6 +151,9 @@ public final class Defragmenter implements AutoCloseable {
             }
             UncheckedBackendFailure.rethrow(e);
             LOG.warn("defragmentation aborted: {}", e.getMessage());
+            if (e.isDamage()) {
+                hasFoundDamage = true;
+            }
             callback.fail(
                     switch (e.kind()) {
                         case FULL -> EtcdError.NO_SPACE;

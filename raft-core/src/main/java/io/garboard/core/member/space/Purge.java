@@ -25,6 +25,9 @@ public final class Purge {
 
     private static final long RETRY_NANOS = TimeUnit.MINUTES.toNanos(1);
 
+    /** Longer than a slow disk takes to delete the WAL, and than most backups hold up a rewrite. */
+    private static final long STALLED_NANOS = TimeUnit.MINUTES.toNanos(10);
+
     /**
      * The goal of a purge: to erase the data that encryption changes up to {@code version} have replaced. The WAL may
      * hold such data in its entries up to {@code index}.
@@ -42,6 +45,8 @@ public final class Purge {
     private volatile boolean unsupported;
     private volatile long notBeforeNanos;
     private volatile long purgedVersion;
+    private volatile boolean hasRewriteFailed;
+    private volatile boolean stalled;
 
     // The fields below are confined to the scheduler.
 
@@ -50,6 +55,8 @@ public final class Purge {
     private long compactRevision;
     /** The commit index when the compaction to {@link #compactRevision} was first seen finished; -1 until then. */
     private long compactedAtIndex = -1;
+    /** When the purge was last seen without a failing step. */
+    private long unblockedNanos;
 
     private CompletableFuture<?> sync = CompletableFuture.completedFuture(null);
 
@@ -61,6 +68,7 @@ public final class Purge {
         this.markers = markers;
         this.nanoClock = state.timer().nanoClock();
         this.notBeforeNanos = nanoClock.getAsLong();
+        this.unblockedNanos = notBeforeNanos;
         this.target = recorded(markers);
         this.rewritten = target;
     }
@@ -86,8 +94,23 @@ public final class Purge {
         return unsupported;
     }
 
+    /** Returns whether old segments have resisted deletion, or rewrites have failed, for long. Thread-safe. */
+    public boolean isStalled() {
+        return stalled;
+    }
+
     /** Takes the next step of a pending purge. Call on the scheduler. */
     void tick() {
+        boolean awaitsDeletion = step();
+        long now = nanoClock.getAsLong();
+        if (!awaitsDeletion && !hasRewriteFailed) {
+            unblockedNanos = now;
+        }
+        stalled = now - unblockedNanos > STALLED_NANOS;
+    }
+
+    /** Returns whether the purge waits for WAL segments that are dropped, but still on disk. */
+    private boolean step() {
         EncryptionState encryption = state.encryption().state();
         boolean settled =
                 !encryption.hasReencryption() || encryption.getReencryption().getComplete();
@@ -95,7 +118,7 @@ public final class Purge {
             if (encryption.getVersion() <= 2 && encryption.getReencryption().getEndRevision() <= 1) {
                 // The store has been encrypted since its first write, so there is nothing to purge.
                 purgedVersion = encryption.getVersion();
-                return;
+                return false;
             }
             target = new Target(encryption.getVersion(), node.status().commitIndex());
             compactRevision = state.store().compactedRevision();
@@ -103,18 +126,20 @@ public final class Purge {
         }
         Target due = target;
         if (due.version == 0 || due.version == purgedVersion || (unsupported && rewritten.equals(due))) {
-            return;
+            return false;
         }
         if (node.status().firstIndex() <= due.index) {
             purgeWal(due.index);
         } else if (isOnDisk(due.index)) {
             LOG.debug("waiting for old WAL segments to be deleted");
+            return true;
         } else if (rewritten.equals(due)) {
             purgedVersion = unsupported ? 0 : due.version;
         } else if (nanoClock.getAsLong() - notBeforeNanos >= 0 && isCompacted()) {
             // The WAL is truncated only up to the backend's durable index, so the backend has every rewritten row.
             turns.tryStart(() -> rewrite(due));
         }
+        return false;
     }
 
     private boolean isOnDisk(long index) {
@@ -153,6 +178,7 @@ public final class Purge {
             @Override
             public void succeed(Boolean erased) {
                 unsupported = !erased;
+                hasRewriteFailed = false;
                 if (erased) {
                     record(due);
                     LOG.info("purged replaced values and keys from the WAL and the backend: version={}", due.version);
@@ -165,6 +191,7 @@ public final class Purge {
 
             @Override
             public void fail(EtcdError error) {
+                hasRewriteFailed = true;
                 notBeforeNanos = nanoClock.getAsLong() + RETRY_NANOS;
             }
         });

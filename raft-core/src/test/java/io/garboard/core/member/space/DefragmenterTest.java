@@ -22,6 +22,7 @@ class DefragmenterTest {
 
     private final RequestContext context = new RequestContext(1, RequestContext.INTERNAL.caller(), Long.MAX_VALUE);
     private boolean hasOtherVoters = true;
+    private boolean hasFoundDamage;
 
     @Test
     void aRewriteThatMeetsALongReadIsRepeated() throws StorageException {
@@ -52,12 +53,14 @@ class DefragmenterTest {
         hasOtherVoters = false;
         StorageException damage = StorageException.damage("page 3 is malformed");
         assertThat(defragment(new BusyRewriting(attempt -> true, damage))).containsExactly(EtcdError.CORRUPT);
+        assertThat(hasFoundDamage).isTrue();
     }
 
     @Test
     void anIoErrorInTheCopyOnlyFailsTheRequest() throws StorageException {
         StorageException error = new StorageException(StorageException.Kind.CORRUPT, "Input/output error");
         assertThat(defragment(new BusyRewriting(attempt -> true, error))).containsExactly(EtcdError.CORRUPT);
+        assertThat(hasFoundDamage).isFalse();
     }
 
     private List<Object> defragment(IntPredicate busy) throws StorageException {
@@ -72,19 +75,21 @@ class DefragmenterTest {
                 BufferLimits.DEFAULT,
                 new BackendCommitLoop(threads, () -> 0, DurationObserver.NONE, (failure, attempts) -> Decision.STOP));
         List<Object> outcomes = new ArrayList<>();
-        new Defragmenter(threads, storage, () -> hasOtherVoters, (reason, cause) -> outcomes.add(cause))
-                .defragment(context, new ResponseCallback<>() {
-                    @Override
-                    public void succeed(Boolean rewritten) {
-                        outcomes.add(rewritten);
-                    }
+        Defragmenter defragmenter =
+                new Defragmenter(threads, storage, () -> hasOtherVoters, (reason, cause) -> outcomes.add(cause));
+        defragmenter.defragment(context, new ResponseCallback<>() {
+            @Override
+            public void succeed(Boolean rewritten) {
+                outcomes.add(rewritten);
+            }
 
-                    @Override
-                    public void fail(EtcdError error) {
-                        outcomes.add(error);
-                    }
-                });
+            @Override
+            public void fail(EtcdError error) {
+                outcomes.add(error);
+            }
+        });
         threads.runAll();
+        hasFoundDamage = defragmenter.hasFoundDamage();
         return outcomes;
     }
 }
