@@ -64,18 +64,21 @@ final class SpentSettings {
                         .about("omitted")
                         .withNextStep("Unless they are about to leave, add them to every member's initial-cluster."));
             }
-            // A joining member has no name until it has copied the data, so it would wrongly appear absent.
-            if (!absent.isEmpty()
-                    && configured.external() == null
-                    && members.stream().allMatch(ClusterMember::isStarted)) {
-                found.add(
-                        ProblemCode.SETTING_LEFT_BEHIND
-                                .of("initial-cluster lists " + absent
-                                        + ", which the cluster lacks, and for which a restore would wait")
-                                .about("list")
-                                .withNextStep(
-                                        "Start the missing members, and run garboard status on them. Take those that are gone for good out of every member's initial-cluster."));
-            }
+        }
+        // Reported at once, since the cluster has fewer copies than configured. A joining member has no name until it
+        // has copied the data, so it would wrongly appear absent.
+        if (!members.isEmpty()
+                && !configured.hasPendingSetting(decisions)
+                && !absent.isEmpty()
+                && configured.external() == null
+                && members.stream().allMatch(ClusterMember::isStarted)) {
+            found.add(
+                    ProblemCode.SETTING_LEFT_BEHIND
+                            .of("initial-cluster lists " + absent
+                                    + ", which the cluster lacks, and for which a restore would wait")
+                            .about("list")
+                            .withNextStep(
+                                    "Start the missing members, and run garboard status on them. Take those that are gone for good out of every member's initial-cluster."));
         }
         problems = found;
     }
