@@ -52,9 +52,9 @@ public final class BackupCheck implements Check {
         Collection<MemberReport> all = reports.get();
         MemberHealth known = all.stream()
                 .map(PeerCheck::health)
-                .filter(health -> health.getBackupSavedMillis() > 0)
+                .filter(health -> health.getBackupSavedMillis() > 0 || health.getLacksBackup())
                 .max(Comparator.comparingLong(MemberHealth::getBackupSavedMillis))
-                .orElse(writer);
+                .orElse(EndedBackupsCheck.areOff(all) ? MemberHealth.getDefaultInstance() : writer);
         writer = known;
         // Skip the check while a member has not reported its health: it may be the backup writer.
         if (metrics.series(MetricNames.BACKUP_SAVED).isEmpty()

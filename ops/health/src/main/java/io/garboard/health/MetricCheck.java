@@ -44,6 +44,14 @@ public final class MetricCheck implements Check {
                     0,
                     ProblemCode.DATA_SET_ASIDE.of("Data was set aside, and takes disk space")),
             gauge(
+                    MetricNames.PURGE_STALLED,
+                    0,
+                    ProblemCode.DATA_SET_ASIDE
+                            .of("Replaced plaintext or keys are still on the disk, because their erasure keeps failing")
+                            .about("purge")
+                            .withNextStep(
+                                    "Look for \"cannot delete old WAL segment\" or \"defragmentation aborted\" in the log, and check the disk and its free space. The member keeps trying.")),
+            gauge(
                     MetricNames.SLOW_WATCHERS,
                     0,
                     ProblemCode.WATCHERS_LAGGING.of("Watchers do not keep up with the writes")),

@@ -315,7 +315,7 @@ public enum ProblemCode {
     }
 
     public Problem of(String text) {
-        return new Problem(this, "", text, nextStep, "", "");
+        return new Problem(this, "", text, nextStep, "", "", graceNanos);
     }
 
     /** Parses a code. Returns empty for an unknown one, such as that of a later release. */

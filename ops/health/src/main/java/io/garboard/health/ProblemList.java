@@ -53,7 +53,7 @@ public final class ProblemList {
             Key key = new Key(problem.code(), problem.subject());
             if (counts.merge(key.code, 1, Integer::sum) <= PER_CODE_MAX && present.add(key)) {
                 Onset onset = onsets.computeIfAbsent(key, first -> now);
-                if (now.nanos - onset.nanos >= key.code.graceNanos
+                if (now.nanos - onset.nanos >= problem.graceNanos()
                         && next.keySet().stream().noneMatch(worse -> key.code.isSymptomOf(worse.code))) {
                     next.put(key, problem.finding(memberName, onset.millis));
                 }

@@ -59,6 +59,7 @@ class ChecksTest {
     @CsvSource({
         "garboard_quota_used_bytes, 800, 801, quota_nearly_full",
         "garboard_index_heap_bytes, 800, 801, memory_nearly_full",
+        "garboard_purge_stalled, 0, 1, data_set_aside",
         "garboard_log_repaired, 0, 1, wal_damaged",
         "garboard_engine_replaced, 0, 1, backend_damaged",
         "garboard_encryption_unreadable_rows, 0, 3, values_unreadable",
@@ -141,6 +142,44 @@ class ChecksTest {
         assertThat(codes(backups)).containsExactly("backup_late");
         reports.add(MemberReport.NONE);
         assertThat(codes(backups)).as("beside a member that has not reported").isEmpty();
+    }
+
+    @Test
+    void aBackupIsForgottenWhenItsWriterFindsItGone() {
+        List<MemberReport> reports = new ArrayList<>(List.of(report(at(1).setBackupSavedMillis(now.toEpochMilli()))));
+        BackupCheck backups = new BackupCheck(metrics, () -> reports, Duration.ofSeconds(10), () -> now);
+        values.put("garboard_backup_saved_timestamp_seconds", 0);
+        assertThat(codes(backups)).isEmpty();
+
+        reports.set(0, report(at(1).setLacksBackup(true)));
+        assertThat(codes(backups)).containsExactly("backup_late");
+        assertThat(backups.writer().getBackupSavedMillis()).isZero();
+    }
+
+    private static MemberHealth.Builder withStore(String type) {
+        return at(1).addSettings(Fact.newBuilder().setName("backup store").setText(type));
+    }
+
+    @Test
+    void backupsHaveEndedOnceTheLastMemberHasLostItsFlag() {
+        List<MemberReport> reports = new ArrayList<>(List.of(report(withStore("none")), report(withStore("none"))));
+        Check ended = new EndedBackupsCheck(() -> false, () -> reports);
+        assertThat(codes(ended)).as("in a cluster that never had any").isEmpty();
+        assertThat(codes(new EndedBackupsCheck(() -> true, () -> reports))).containsExactly("backup_late");
+        assertThat(codes(new EndedBackupsCheck(() -> true, List::of)))
+                .as("before the first poll")
+                .isEmpty();
+
+        reports.set(1, report(withStore("s3").setBackupSavedMillis(1)));
+        assertThat(codes(ended)).isEmpty();
+        reports.set(1, MemberReport.NONE);
+        assertThat(codes(ended)).as("while the writer starts").isEmpty();
+        reports.set(1, report(withStore("none")));
+        ProblemList listed = new ProblemList("m1", () -> now, () -> 0);
+        ended.run(problem -> listed.update(List.of(problem)));
+        assertThat(listed.has(ProblemCode.BACKUP_LATE))
+                .as("without a grace period")
+                .isTrue();
     }
 
     private static List<String> seenByFirst(Map<Long, MemberReport> reports) {

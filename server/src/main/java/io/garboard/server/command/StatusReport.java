@@ -116,6 +116,9 @@ public record StatusReport(OverviewResponse overview, Map<String, String> failur
                     .put("quotaUsedBytes", overview.getQuotaUsedBytes())
                     .put("quotaBytes", overview.getQuotaBytes());
         }
+        if (overview.getVoters() > 0) {
+            json.put("toleratedFailures", overview.getToleratedFailures());
+        }
         if (overview.getBackupSavedMillis() > 0) {
             json.put("backupAgeSeconds", Math.max(0, now.toEpochMilli() - overview.getBackupSavedMillis()) / 1000);
         }

@@ -179,7 +179,8 @@ public final class ConfigLoader {
                     SelfManagedFlags.of(flags, cluster, proxy.peerTls()),
                     gates.isEnabled(Gate.InitialCorruptCheck),
                     flags.path("encryption-config"),
-                    flags.path("backup-config"),
+                    flags.declinesBackups() ? null : flags.path("backup-config"),
+                    flags.declinesBackups(),
                     LoggingConfig.of(flags),
                     warnings);
         } catch (IllegalArgumentException e) {

@@ -90,7 +90,7 @@ public record PodManifest(
         FlagValues values = parsed.values();
         List<String> warnings = new ArrayList<>(parsed.warnings());
         for (String flag : List.of("encryption-config", "backup-config", "cluster-file", "plugin-dir")) {
-            Path file = values.path(flag);
+            Path file = flag.equals("backup-config") && values.declinesBackups() ? null : values.path(flag);
             if (file != null && !mounts.isEmpty() && mounts.values().stream().noneMatch(file::startsWith)) {
                 warnings.add("--" + flag + " is in no hostPath volume: the node's " + file
                         + " is checked, which the Pod does not see");

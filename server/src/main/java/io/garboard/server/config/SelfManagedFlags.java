@@ -240,7 +240,7 @@ public final class SelfManagedFlags {
             }
             return null;
         }
-        if (flags.isDefault("backup-config")) {
+        if (flags.isDefault("backup-config") || flags.declinesBackups()) {
             throw new ConfigException("--restore-id needs --backup-config, which names the store");
         }
         String to = values.string("restore-to").strip();

@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param initialCorruptCheck whether the data is compared with the other members' before clients are served
  * @param encryptionConfig the file that says what is encrypted and how; null for none
  * @param backupConfig the file that says where backups are kept; null for none
+ * @param declinesBackups whether {@code --backup-config=none} says that the operator wants no backups
  * @param warnings messages to log, such as about flags without effect and unknown variables
  */
 public record ServerConfig(
@@ -33,6 +34,7 @@ public record ServerConfig(
         boolean initialCorruptCheck,
         @Nullable Path encryptionConfig,
         @Nullable Path backupConfig,
+        boolean declinesBackups,
         LoggingConfig logging,
         List<String> warnings) {
 

@@ -62,6 +62,11 @@ public final class FlagValues {
         return text.isEmpty() ? null : Path.of(text);
     }
 
+    /** Whether {@code --backup-config} is {@code none}, which names no file. */
+    public boolean declinesBackups() {
+        return string("backup-config").equals("none");
+    }
+
     public boolean bool(String name) {
         return (Boolean) value(name);
     }

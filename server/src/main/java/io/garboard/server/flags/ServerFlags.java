@@ -188,7 +188,11 @@ public final class ServerFlags {
                 STRING,
                 "",
                 "YAML file that enables encryption at rest: key prefixes and key service (KMS).");
-        flag("backup-config", STRING, "", "YAML file that enables automatic backups: store, schedule and retention.");
+        flag(
+                "backup-config",
+                STRING,
+                "",
+                "YAML file that enables automatic backups: store, schedule and retention. The value none confirms that backups have ended on purpose.");
         flag(
                 "allow-open-ports",
                 BOOL,

@@ -12,6 +12,7 @@ import io.garboard.core.member.RaftMember;
 import io.garboard.core.service.MetricNames;
 import io.garboard.core.task.MemberThreads;
 import io.garboard.core.task.Poller;
+import io.garboard.health.Check;
 import io.garboard.health.Problem;
 import io.garboard.lifecycle.health.BackupStoreCheck;
 import io.garboard.proxy.metrics.MetricsRegistry;
@@ -22,6 +23,7 @@ import io.garboard.server.launch.DataDirectory;
 import io.garboard.server.launch.StartException;
 import io.garboard.server.plugin.OtherProviders;
 import io.garboard.spi.backup.BackupStore;
+import io.garboard.spi.storage.StorageException;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import java.io.IOException;
@@ -49,6 +51,8 @@ final class BackupWiring implements AutoCloseable {
     private final @Nullable BackupStore store;
     private volatile @Nullable BackupTask task;
     private volatile Poller etcdCopies = Poller.NONE;
+    private volatile Check etcdCopiesCheck = found -> {};
+    private volatile boolean hadBackupsAtStart;
 
     private BackupWiring(@Nullable BackupConfig backup, @Nullable BackupStore store) {
         this.backup = backup;
@@ -122,11 +126,12 @@ final class BackupWiring implements AutoCloseable {
         PendingEncryption pending =
                 new PendingEncryption(member.encryption(), encryption.encryption()::mayHaveOtherSecrets);
         if (!data.dir().etcdCopies().isEmpty() || data.dir().has(Name.BEFORE_IMPORT_DELETING)) {
-            etcdCopies = MemberThreads.system()
-                    .pollInBackground(
-                            "etcd-copies", new EtcdCopiesExpiry(data.dir(), pending::hasFinished, this::isBackedUp));
+            EtcdCopiesExpiry expiry = new EtcdCopiesExpiry(data.dir(), pending::hasFinished, this::isBackedUp);
+            etcdCopiesCheck = expiry;
+            etcdCopies = MemberThreads.system().pollInBackground("etcd-copies", expiry);
         }
         if (backup == null || store == null) {
+            hadBackupsAtStart = hasHadBackups(member);
             return;
         }
         BackupTask prepared = new BackupTask(
@@ -142,6 +147,19 @@ final class BackupWiring implements AutoCloseable {
         }
         task = prepared;
         member.saveBeforeCompactions(prepared::save);
+    }
+
+    private static boolean hasHadBackups(RaftMember member) throws IOException {
+        try {
+            return member.hasHadBackups();
+        } catch (StorageException e) {
+            throw new IOException("cannot read the record of the cluster's backups: " + e.getMessage(), e);
+        }
+    }
+
+    /** Whether the cluster had had backups when this member, which takes none, began to serve. */
+    boolean hadBackupsAtStart() {
+        return hadBackupsAtStart;
     }
 
     private boolean isBackedUp() throws IOException, InterruptedException {
@@ -253,9 +271,15 @@ final class BackupWiring implements AutoCloseable {
         if (running != null) {
             new BackupStoreCheck(running, selfManaged, writersFull).run(found);
         }
+        etcdCopiesCheck.run(found);
         if (store instanceof EncryptedStore encrypted) {
             new KeyServiceCheck("--backup-config", encrypted.keyServices()).run(found);
         }
+    }
+
+    boolean lacksBackup() {
+        BackupTask running = task;
+        return running != null && running.lacksBackup();
     }
 
     String savedFull() {

@@ -4,6 +4,7 @@ import io.garboard.backup.BackupConfig;
 import io.garboard.backup.Retention;
 import io.garboard.console.wire.Fact;
 import io.garboard.encryption.config.EncryptionConfig;
+import io.garboard.health.EndedBackupsCheck;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,7 +33,7 @@ final class ComparedSettings {
             all.add(setting(
                     "encrypted prefixes", new TreeSet<>(encryption.settings().prefixes())));
         }
-        all.add(setting("backup store", backup == null ? "none" : backup.store()));
+        all.add(setting(EndedBackupsCheck.STORE_SETTING, backup == null ? EndedBackupsCheck.NO_STORE : backup.store()));
         if (backup != null) {
             Retention keep = backup.retention();
             all.add(setting(

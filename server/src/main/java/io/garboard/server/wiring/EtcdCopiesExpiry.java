@@ -4,14 +4,18 @@ import io.garboard.config.ErrorText;
 import io.garboard.core.datadir.DataDir;
 import io.garboard.core.datadir.Swap;
 import io.garboard.core.task.Poller;
+import io.garboard.health.Check;
+import io.garboard.health.Problem;
+import io.garboard.health.ProblemCode;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Deletes {@code etcd-before-import}, which has Secrets in clear, once the cluster has them encrypted and saved. */
-final class EtcdCopiesExpiry implements Poller.Step {
+final class EtcdCopiesExpiry implements Poller.Step, Check {
 
     private static final Logger LOG = LoggerFactory.getLogger(EtcdCopiesExpiry.class);
 
@@ -30,6 +34,9 @@ final class EtcdCopiesExpiry implements Poller.Step {
     private long backupPauseMillis = PAUSE_MILLIS;
     private String lastFailure = "";
 
+    /** Why the copies stay for good; empty unless they do. */
+    private volatile String obstacle = "";
+
     EtcdCopiesExpiry(DataDir dir, Condition isEncrypted, Condition isBackedUp) {
         this.dir = dir;
         this.isEncrypted = isEncrypted;
@@ -42,14 +49,15 @@ final class EtcdCopiesExpiry implements Poller.Step {
             new Swap(dir).finishDeletingEtcdCopy();
             List<Path> kept = dir.etcdCopies();
             if (kept.isEmpty()) {
+                obstacle = "";
                 return BACKUP_PAUSE_MILLIS_MAX;
             } else if (!isEncrypted.holds()) {
                 return PAUSE_MILLIS;
             }
             List<Path> dispensable = dir.dispensableEtcdCopies();
             if (dispensable.isEmpty()) {
-                report(kept
-                        + " may have writes that this member lacks, and have Secrets in clear: delete them yourself");
+                obstacle = kept + " may have writes that this member lacks, and have Secrets in clear";
+                report(obstacle + ": delete them yourself");
             } else if (isBackedUp.holds()) {
                 new Swap(dir).deleteEtcdCopies();
                 LOG.info("deleted etcd's files from before the import, which had Secrets in clear: {}", dispensable);
@@ -59,6 +67,19 @@ final class EtcdCopiesExpiry implements Poller.Step {
         }
         backupPauseMillis = Math.min(backupPauseMillis * 5 / 4, BACKUP_PAUSE_MILLIS_MAX);
         return backupPauseMillis;
+    }
+
+    @Override
+    public void run(Consumer<Problem> found) {
+        String reason = obstacle;
+        if (!reason.isEmpty()) {
+            found.accept(
+                    ProblemCode.DATA_SET_ASIDE
+                            .of("etcd's files in " + reason)
+                            .about("etcd")
+                            .withNextStep(
+                                    "Delete them once you are sure that you do not need them. The member notices that within five minutes."));
+        }
     }
 
     private void report(String failure) {

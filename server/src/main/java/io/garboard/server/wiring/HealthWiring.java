@@ -16,6 +16,8 @@ import io.garboard.etcd.rpc.MemberListRequest;
 import io.garboard.health.BackupCheck;
 import io.garboard.health.Check;
 import io.garboard.health.DriftCheck;
+import io.garboard.health.EndedBackupsCheck;
+import io.garboard.health.FailingStep;
 import io.garboard.health.FutureWatchCheck;
 import io.garboard.health.MemberCheck;
 import io.garboard.health.MetricCheck;
@@ -57,17 +59,20 @@ final class HealthWiring implements AutoCloseable {
     private final ServerConfig config;
     private final ProblemList problems;
     private final WaitingServer waiting;
+    private final FailingStep failingChecks;
     private final List<Check> checks = new CopyOnWriteArrayList<>();
     private final List<Poller> pollers = new ArrayList<>();
     private volatile MetricReader metrics = name -> Map.of();
     private volatile Runnable publish = () -> {};
     private volatile Supplier<String> activity = () -> "";
     private volatile Supplier<Optional<String>> foreignCaller = Optional::empty;
+    private volatile Supplier<Optional<String>> certificateFault = Optional::empty;
 
     HealthWiring(ServerConfig config) {
         this.config = config;
         this.problems = new ProblemList(config.core().name(), CLOCK, System::nanoTime);
         this.waiting = new WaitingServer(config.proxy(), problems);
+        this.failingChecks = new FailingStep("A health check of " + problems.memberName(), System::nanoTime);
     }
 
     void start() {
@@ -79,7 +84,9 @@ final class HealthWiring implements AutoCloseable {
                 .collect(Collectors.toMap(file -> List.of(file.use(), file.kind()), TlsFile::path));
         add(new MetricCheck(name -> metrics.series(name), CLOCK, System::nanoTime, tlsFiles));
         add(new SplitCheck(() -> foreignCaller.get()));
+        add(new PeerCertificateCheck(problems.memberName(), () -> certificateFault.get()));
         add(new StallCheck(problems.memberName()));
+        add(failingChecks);
         pollers.add(MemberThreads.system().poll("health", () -> {
             check();
             return 1_000;
@@ -106,9 +113,10 @@ final class HealthWiring implements AutoCloseable {
         activity = text;
     }
 
-    /** Monitors {@code network} for connections from another cluster. Replaces any earlier start attempt's network. */
+    /** Monitors the callers and the certificates of {@code network}. Replaces any earlier start attempt's network. */
     void watch(HttpPeerNetwork network) {
         foreignCaller = network::foreignCaller;
+        certificateFault = network::certificateFault;
     }
 
     private void check() {
@@ -118,6 +126,7 @@ final class HealthWiring implements AutoCloseable {
                 check.run(found::add);
             } catch (RuntimeException e) {
                 LOG.error("a health check failed", e);
+                failingChecks.failed(e);
             }
         }
         String text = activity.get();
@@ -160,6 +169,9 @@ final class HealthWiring implements AutoCloseable {
         add(new FutureWatchCheck(
                 member.metrics(), config.core().kubernetes().andWellKnown(), response -> member.cluster()
                         .memberList(RequestContext.INTERNAL, linearizable, response)));
+        if (config.backupConfig() == null && !config.declinesBackups()) {
+            add(new EndedBackupsCheck(backup::hadBackupsAtStart, peers::reports));
+        }
         add(new DriftCheck(peers::reportsByName));
         List<Fact> settings =
                 ComparedSettings.of(member.metrics().value(MemberMetric.QUOTA_BYTES), encryption, backup.config());
@@ -168,6 +180,7 @@ final class HealthWiring implements AutoCloseable {
         activity(() -> member.hasLeader() ? "catching up with the leader" : "");
         publish = () -> member.publishHealth(backups.own()
                 .setBackupFull(backup.savedFull())
+                .setLacksBackup(backup.lacksBackup())
                 .addAllFindings(problems.findings())
                 .addAllSettings(settings)
                 .setClockMillis(CLOCK.millis())

@@ -4,6 +4,7 @@ import io.garboard.core.member.state.RemovalListener;
 import io.garboard.core.peer.Survey;
 import io.garboard.core.peer.wire.ManagedStatus;
 import io.garboard.core.task.ProcessThreads;
+import io.garboard.health.FailingStep;
 import io.garboard.health.Problem;
 import io.garboard.health.ProblemCode;
 import io.garboard.lifecycle.restore.StoreBackups;
@@ -45,6 +46,7 @@ final class SelfManagement implements AutoCloseable {
     private final StoreBackups backups;
     private final Lifecycle lifecycle;
     private final Departure departure;
+    private final FailingStep failing;
     private final CountDownLatch ended = new CountDownLatch(1);
     private final RemovalListener restart;
     private final AtomicBoolean restarting = new AtomicBoolean();
@@ -61,7 +63,9 @@ final class SelfManagement implements AutoCloseable {
         this.departure = new Departure(flags);
         this.lifecycle = starter.host().lifecycle();
         this.backups = backups;
+        this.failing = new FailingStep("The self-management of " + config.core().name(), System::nanoTime);
         starter.host().health().add(this::check);
+        starter.host().health().add(failing);
     }
 
     Mode mode() {
@@ -88,6 +92,7 @@ final class SelfManagement implements AutoCloseable {
                 try {
                     need = meet(need);
                 } catch (IOException | RuntimeException e) {
+                    failing.failed(e);
                     need = lifecycle.retry(e);
                 }
             }

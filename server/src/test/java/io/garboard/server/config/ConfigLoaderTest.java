@@ -116,6 +116,14 @@ class ConfigLoaderTest {
     }
 
     @Test
+    void backupsCanBeDeclined() throws Exception {
+        assertThat(load().declinesBackups()).isFalse();
+        assertThat(load("--backup-config=none").declinesBackups()).isTrue();
+        assertThat(load("--backup-config=none").backupConfig()).isNull();
+        assertThat(load("--backup-config=./none").backupConfig()).isEqualTo(Path.of("./none"));
+    }
+
+    @Test
     void theApiInJsonCanBeTurnedOff() throws Exception {
         assertThat(load().proxy().api().jsonGateway()).isTrue();
         assertThat(load("--enable-grpc-gateway=false").proxy().api().jsonGateway())

@@ -4,9 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.garboard.core.datadir.DataDir;
 import io.garboard.core.wal.FileDisk;
+import io.garboard.health.Problem;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -27,16 +30,19 @@ class EtcdCopiesExpiryTest {
         }
     }
 
-    private void run(boolean isEncrypted, boolean isBackedUp) throws InterruptedException {
-        var unused =
-                new EtcdCopiesExpiry(DataDir.of(new FileDisk(), root, null), () -> isEncrypted, () -> isBackedUp).run();
+    private List<Problem> run(boolean isEncrypted, boolean isBackedUp) throws InterruptedException {
+        var expiry = new EtcdCopiesExpiry(DataDir.of(new FileDisk(), root, null), () -> isEncrypted, () -> isBackedUp);
+        var unused = expiry.run();
+        List<Problem> found = new ArrayList<>();
+        expiry.run(found::add);
+        return found;
     }
 
     @ParameterizedTest
     @CsvSource({"false, true", "true, false"})
     void theyStayUntilTheDataIsEncryptedAndBackedUp(boolean isEncrypted, boolean isBackedUp) throws Exception {
         create("member/IMPORTED", "etcd-before-import/snap/db");
-        run(isEncrypted, isBackedUp);
+        assertThat(run(isEncrypted, isBackedUp)).isEmpty();
         assertThat(root.toFile().list()).containsOnly("member", "etcd-before-import");
     }
 
@@ -53,7 +59,8 @@ class EtcdCopiesExpiryTest {
     @Test
     void theyStayBesideAMemberThatWasRestoredInstead() throws Exception {
         create("member/LOCK", "etcd-before-import/snap/db");
-        run(true, true);
+        assertThat(run(true, true)).singleElement().matches(problem -> problem.text()
+                .contains("Secrets in clear"));
         assertThat(root.resolve("etcd-before-import/snap/db")).exists();
     }
 

@@ -9,7 +9,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.function.Supplier;
 
-/** Produces the cluster overview's lines on backups, encryption, space and certificates. Thread-safe. */
+/** Produces the cluster overview's lines on redundancy, backups, encryption, space and certificates. Thread-safe. */
 public record Facts(
         MetricReader metrics, boolean hasBackups, Supplier<MemberHealth> backupWriter, InstantSource clock) {
     void addTo(OverviewResponse.Builder overview, int alarms, long voters, long reachable) {
@@ -24,6 +24,9 @@ public record Facts(
                     "majority",
                     reachable + " of " + voters + " voters are reachable; quorum is " + (voters / 2 + 1));
         }
+        long tolerated = Math.max(0, reachable - (voters / 2 + 1));
+        overview.setVoters((int) voters).setToleratedFailures((int) tolerated);
+        add(overview, "redundancy", redundancy(tolerated, voters, reachable));
         add(overview, "backup", backup(writer));
         long keys = (long) metrics.value(MetricNames.EPOCHS_IN_USE);
         add(
@@ -50,7 +53,16 @@ public record Facts(
         overview.addFactsBuilder().setName(name).setText(text);
     }
 
+    private static String redundancy(long tolerated, long voters, long reachable) {
+        return "tolerates " + (tolerated == 0 ? "no failure" : tolerated == 1 ? "1 failure" : tolerated + " failures")
+                + ", with " + (reachable < voters ? reachable + " of " : "") + voters
+                + (voters == 1 ? " voter" : " voters");
+    }
+
     private String backup(MemberHealth writer) {
+        if (writer.getLacksBackup()) {
+            return "missing: the writer knows of none that can be restored";
+        }
         if (writer.getBackupSavedMillis() == 0) {
             return hasBackups
                     ? "unknown: no member has reported one yet; garboard backup list reads the store"

@@ -8,13 +8,16 @@ import io.garboard.conformance.harness.Etcdctl;
 import io.garboard.conformance.harness.ServerKind;
 import io.garboard.conformance.harness.ServerProcess;
 import io.garboard.conformance.harness.Tool;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
-/** {@code garboard status} exits with 0 on clusters that only look like an unfinished membership change. */
+/** {@code garboard status} exits with 0 on clusters that only look as if something were amiss. */
 @Tag("conformance")
 class HealthyStatusTest {
 
@@ -46,6 +49,26 @@ class HealthyStatusTest {
 
             cluster.etcdctl().insist("member", "update", id, "--peer-urls=http://localhost:" + member.peerPort());
             assertThat(awaitStatus(member, status -> status.exitCode() == 0)).contains("No problems.");
+        }
+    }
+
+    @Test
+    void backupsThatHaveEndedAreUrgentUntilTheOperatorConfirmsIt(@TempDir Path directory) throws Exception {
+        Path config = Files.writeString(
+                directory.resolve("backup.yaml"),
+                "store: {type: directory, path: '" + Files.createDirectory(directory.resolve("store")) + "'}");
+        try (ServerProcess member = ServerProcess.prepare(ServerKind.GARBOARD_LMDB)) {
+            member.startWithoutWaiting("--backup-config=" + config);
+            awaitStatus(member, status -> status.out().contains("up to revision"));
+            member.stop();
+
+            member.start();
+            assertThat(awaitStatus(member, status -> status.out().contains("URGENT backup_late")))
+                    .contains("Backups have ended", "--backup-config=none");
+            member.stop();
+
+            member.startWithoutWaiting("--backup-config=none");
+            assertThat(awaitStatus(member, status -> status.exitCode() == 0)).contains("tolerates no failure");
         }
     }
 
