@@ -220,7 +220,12 @@ record PromiseChecks(PromiseRun run) {
         }
         for (long revision : held.headSet(held.last())) {
             PromiseLineage.Write next = lineage.writes.get(revision + 1);
-            if (!held.contains(revision + 1) && next.time().isAfter(run.now.minus(run.shortestKeep()))) {
+            // A new writer cannot continue from a file that has vanished, nor tell it from one that was never uploaded.
+            boolean followsLostFile =
+                    run.store.lost.stream().anyMatch(file -> saved.contains(file) && file.revision() == revision);
+            if (!held.contains(revision + 1)
+                    && !followsLostFile
+                    && next.time().isAfter(run.now.minus(run.shortestKeep()))) {
                 assertThat(lineage.member.compacted)
                         .as("%s: revision %s is missing, and not compacted", GAPS, revision + 1)
                         .isGreaterThan(revision);

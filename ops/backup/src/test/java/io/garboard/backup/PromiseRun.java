@@ -288,16 +288,24 @@ final class PromiseRun {
         }
     }
 
-    /** Empties or deletes one of the last files, which the newest chain is likely to need. */
-    private void loseNewFile() throws IOException {
+    /** Lets the newest chain grow, and then empties or deletes one of the last files. */
+    private void loseNewFile() throws IOException, InterruptedException {
+        for (int i = random.nextInt(4); i > 0; i--) {
+            write();
+            now = now.plus(settings().config().changesEvery().multipliedBy(3));
+            work();
+        }
         List<Saved> files = store.present();
-        if (damagesFiles && !files.isEmpty()) {
+        if (!files.isEmpty()) {
             Saved victim = any(files.subList(Math.max(0, files.size() - 4), files.size()));
             if (random.nextInt(3) == 0) {
                 store.lose(victim);
                 awaitsAudit = true;
             } else {
                 store.empty(victim);
+            }
+            if (random.nextInt(4) > 0) {
+                askStatus();
             }
         }
     }

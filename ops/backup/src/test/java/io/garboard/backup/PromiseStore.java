@@ -31,6 +31,9 @@ final class PromiseStore implements BackupStore {
     /** The damaged files that only a complete read is sure to tell from intact ones. */
     final Set<String> subtlyDamaged = new HashSet<>();
 
+    /** The files that were deleted behind the writer's back. */
+    final List<BackupFile> lost = new ArrayList<>();
+
     boolean down;
     boolean forbidsOverwriting;
     boolean losesNextReply;
@@ -92,6 +95,7 @@ final class PromiseStore implements BackupStore {
 
     /** Deletes a file behind the writer's back. */
     void lose(Saved saved) throws IOException {
+        lost.add(saved.file());
         store.delete(saved.name());
         names.remove(saved.name());
     }
