@@ -2,8 +2,10 @@ package io.garboard.backup;
 
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -27,6 +29,20 @@ record UnencryptedBackups(Catalog plain, Catalog encrypted) {
     }
 
     /**
+     * Returns the unencrypted files that some unencrypted change files continue. If the key service was removed again
+     * for a while, {@link #all} lets encrypted files stand in for them, but no restore mixes the two kinds.
+     */
+    private Set<BackupFile> basesOf(Predicate<BackupFile> kept) {
+        Set<BackupFile> bases = new HashSet<>();
+        for (StoredLineage lineage : plain.lineages()) {
+            lineage.files().stream()
+                    .filter(file -> !file.isFull() && kept.test(file))
+                    .forEach(file -> bases.addAll(lineage.chainTo(file.after())));
+        }
+        return bases;
+    }
+
+    /**
      * Narrows the names that have expired in {@link #all} to unencrypted files that are older than every encrypted one
      * of the timeline and its ancestors. A later one may be the newest state of a cluster that has lost its key.
      */
@@ -41,8 +57,10 @@ record UnencryptedBackups(Catalog plain, Catalog encrypted) {
         List<BackupFile> due = plain.files().stream()
                 .filter(file -> names.contains(file.name()))
                 .toList();
+        Set<BackupFile> needed =
+                basesOf(file -> !names.contains(file.name()) && !file.time().isBefore(first.time()));
         List<String> selected = due.stream()
-                .filter(file -> file.time().isBefore(first.time()))
+                .filter(file -> file.time().isBefore(first.time()) && !needed.contains(file))
                 .map(BackupFile::name)
                 .collect(Collectors.toCollection(ArrayList::new));
         // A file that stays after all needs its links, or it would look like another lineage.

@@ -3,6 +3,7 @@ package io.garboard.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.garboard.encryption.local.LocalKeyFile;
+import io.garboard.spi.backup.BackupStore;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -55,6 +56,22 @@ class UnencryptedBackupsTest {
         return plain.files.keySet().stream()
                 .filter(name -> !name.endsWith(".aes"))
                 .toList();
+    }
+
+    @Test
+    void thoseThatALaterUnencryptedChangeFileContinuesStay() throws Exception {
+        SteppedWriter writer = switched("keep: 3d", "keepDaily: 0s");
+        BackupStore encrypted = writer.store;
+        age(writer, 2);
+        writer.store = plain;
+        writer.restart();
+        writer.save(20);
+        writer.store = encrypted;
+        writer.restart();
+        age(writer, 2);
+
+        writer.store = plain;
+        assertThat(writer.read(writer.plan(new RestoreTarget.AtRevision(17)))).hasSize(17);
     }
 
     @Test
