@@ -71,6 +71,8 @@ public final class BackendConversion {
     }
 
     public static void run(DataDir dir, BackendOpener from, BackendOpener to) throws IOException, StorageException {
+        // A copy of a directory in data format 1 has none yet.
+        dir.disk().createDirectories(dir.path(Name.SNAP));
         Swap swap = new Swap(dir);
         try (StateMachineStorage source = openSource(dir, from);
                 ReadView rows = source.openReadView()) {
