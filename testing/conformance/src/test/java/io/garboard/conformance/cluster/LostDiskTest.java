@@ -38,14 +38,10 @@ class LostDiskTest {
 
             int logLength = lost.log().length();
             lost.startWithoutWaiting();
-            // Whoever runs already would tell it at its start; now it has founded a cluster before it meets the other
-            // one.
-            Await.eagerly(TIMEOUT, lost::logTail, () -> lost.log().indexOf("listening for peers", logLength) > 0);
+            Await.eagerly(TIMEOUT, lost::logTail, () -> lost.log().indexOf("waiting (no_answer)", logLength) > 0);
             lagging.startWithoutWaiting();
-            assertThat(lost.awaitEnd()).as(lost.logTail()).isEqualTo(4);
-            assertThat(lost.log())
-                    .contains("has run before, but has lost its data")
-                    .contains("etcdctl member remove");
+            assertThat(lost.awaitEnd()).as(lost.logTail()).isEqualTo(1);
+            assertThat(lost.log()).contains("has already been bootstrapped").contains("etcdctl member remove");
 
             // Nobody is there to tell it again.
             lagging.kill();
