@@ -163,6 +163,8 @@ final class Expiry {
         }
         pass.flush();
         if (pass.deleted() > 0) {
+            // The pass over the unencrypted files may have met only held ones.
+            error = "";
             LOG.info("backup: expired files deleted: files={}", pass.deleted());
         }
         IOException refusal = pass.firstRefusal();

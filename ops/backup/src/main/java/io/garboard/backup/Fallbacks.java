@@ -103,8 +103,8 @@ final class Fallbacks implements Retention.Reliance {
                     keyring);
         } catch (IOException e) {
             if (e.getCause() instanceof ArchivedFileException) {
-                // It cannot be checked at any later time either.
-                return new Reading(State.INTACT);
+                // It cannot be checked at any later time either, but another may have been kept for its lost KEK.
+                return new Reading(full.keys().epoch() == 0 ? State.INTACT : State.UNKNOWN);
             }
             warn(e);
             if (e instanceof UnreadableBackupException) {
@@ -118,7 +118,7 @@ final class Fallbacks implements Retention.Reliance {
     private State unwrap(EncryptionState encryption) {
         try {
             restorer.unwrap(encryption.toByteString());
-            return State.INTACT;
+            return restorer.hasKeyService() ? State.INTACT : State.LOCKED;
         } catch (IOException e) {
             warn(e);
             return State.LOCKED;

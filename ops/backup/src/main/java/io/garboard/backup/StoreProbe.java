@@ -121,9 +121,11 @@ final class StoreProbe {
         saved.reject(first);
         spool.countGap();
         LOG.error("backup: {}. Taking a new full backup", damage.getMessage());
-        // An earlier file may be damaged too.
+        // An earlier file may be damaged too. A store that damages every full backup must not get them back to back.
         sizedFor = null;
-        interval.end();
+        if (!damage.file().equals(first)) {
+            interval.end();
+        }
     }
 
     private void check(EncryptedStore encrypted, Set<FileKey> keys, SavedChain saved, BackupFile first)

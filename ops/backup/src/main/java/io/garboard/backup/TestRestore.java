@@ -62,6 +62,11 @@ public final class TestRestore {
          */
         void unwrap(ByteString keyring) throws IOException;
 
+        /** Without a key service, {@link #unwrap} proves nothing. */
+        default boolean hasKeyService() {
+            return true;
+        }
+
         /** Reads the encryption state from a decompressed backup file, for {@link #unwrap}. */
         default EncryptionState encryptionOf(InputStream snapshot) throws IOException {
             return SavedKeyring.of(snapshot);

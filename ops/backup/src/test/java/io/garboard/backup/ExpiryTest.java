@@ -177,6 +177,27 @@ class ExpiryTest {
                 .doesNotContainKeys(locked.get(1).name(), rescued.get(1).name());
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void theRescuedBackupStaysWhenTheLockedOneCanNoLongerBeChecked(boolean isArchived) throws Exception {
+        SteppedWriter writer = new SteppedWriter(directory, store, "keep: 900s");
+        writer.member.wrapWith("lost");
+        BackupFile locked = writer.backUpNow(1);
+        writer.lostKeks.add("lost");
+        writer.member.wrapWith("new");
+        BackupFile rescued = age(writer, 10, 80).get(0);
+
+        if (isArchived) {
+            store.archived.add(locked.name());
+        } else {
+            writer.lostKeks.clear();
+            writer.restorer.hasKeyService = false;
+        }
+        age(writer, 90, 120);
+
+        assertThat(store.files).containsKeys(locked.name(), rescued.name());
+    }
+
     @Test
     void aBackupWithoutItsKekStillStandsInForADamagedOne() throws Exception {
         SteppedWriter writer = new SteppedWriter(directory, store, "keep: 900s");

@@ -20,6 +20,7 @@ final class LineRestorer implements TestRestore.Restorer {
     boolean keyIsGone;
 
     Set<String> lostKeks = new HashSet<>();
+    boolean hasKeyService = true;
 
     LineRestorer(BackupStore store) {
         this.store = store;
@@ -29,6 +30,11 @@ final class LineRestorer implements TestRestore.Restorer {
     public Optional<TestRestore.Restored> restore(RestorePlan plan, long compactRevision) throws IOException {
         return Optional.of(new TestRestore.Restored(
                 FakeMember.restore(store, plan.chain(), plan.revision()).hashCode(), KEYRING));
+    }
+
+    @Override
+    public boolean hasKeyService() {
+        return hasKeyService;
     }
 
     @Override

@@ -19,6 +19,7 @@ final class SteppedWriter {
     SplittableRandom ids = new SplittableRandom(1);
     BackupStore store;
     BackupTask task;
+    LineRestorer restorer;
     PlaintextHold hold = PlaintextHold.NONE;
 
     final Set<String> lostKeks = new HashSet<>();
@@ -39,7 +40,7 @@ final class SteppedWriter {
     }
 
     void restart() throws IOException {
-        LineRestorer restorer = new LineRestorer(store);
+        restorer = new LineRestorer(store);
         restorer.lostKeks = lostKeks;
         task = new BackupTask(
                 new SavedMember(member, 7, directory.resolve("none"), directory.resolve("changes")),

@@ -97,6 +97,11 @@ record TestRestoration(
     }
 
     @Override
+    public boolean hasKeyService() {
+        return config.encryptionConfig() != null;
+    }
+
+    @Override
     public void unwrap(ByteString keyring) throws IOException {
         var unused = encryption.backupDecryptor(EncryptionState.parseFrom(keyring));
     }
