@@ -72,6 +72,23 @@
     </dependency>
   </dependencies>
 
+  <build>
+    <plugins>
+      <!-- A test jar, because the mutation tests run some of this module's tests. -->
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-jar-plugin</artifactId>
+        <executions>
+          <execution>
+            <goals>
+              <goal>test-jar</goal>
+            </goals>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
+  </build>
+
   <profiles>
     <!-- The launcher builds without tests, and there is no test jar then. -->
     <profile>

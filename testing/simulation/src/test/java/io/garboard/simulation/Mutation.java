@@ -27,7 +27,14 @@ record Mutation(String name, String what, String test, String file, String find,
 
     private static final String ENDING = ".mutation";
     private static final List<String> MUTATED_MODULES = List.of(
-            "raft-core", "ops/lifecycle", "ops/health", "ops/console", "server", "encryption", "ops/etcd-proxy");
+            "raft-core",
+            "ops/lifecycle",
+            "ops/backup",
+            "ops/health",
+            "ops/console",
+            "server",
+            "encryption",
+            "ops/etcd-proxy");
 
     /** All of them, by name. */
     static List<Mutation> all() {
