@@ -126,6 +126,22 @@ record Remedies(OperatorSimulation world, Terminal terminal) {
                 && atLeader(leader -> world.admin.join(setup, leader));
     }
 
+    boolean removeIfListed(Setup setup) {
+        return terminal.leaders().stream().anyMatch(leader -> world.admin.idOf(setup, leader) != 0)
+                && atLeader(leader -> {
+                    world.admin.remove(world.admin.idOf(setup, leader), leader);
+                    world.retire(setup);
+                });
+    }
+
+    boolean bootstrapWithTheRest() {
+        return world.setups.stream().allMatch(setup -> setup.held == null)
+                && each(setup -> true, setup -> {
+                    setup.setList(Setup.list(world.setups));
+                    world.admin.restart(setup);
+                });
+    }
+
     /** Copies every setting in the text, which the server's parser must accept. */
     boolean set(String text, List<Setup> where) {
         String filled = text.replace("NEW-ID", Mistake.newId(world));

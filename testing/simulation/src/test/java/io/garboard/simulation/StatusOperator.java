@@ -283,11 +283,7 @@ final class StatusOperator {
             case BOOTSTRAP_WITHOUT ->
                 Stream.of(words.group(1).split(" and ", -1))
                                 .allMatch(name -> remedies.named(name).isEmpty())
-                        && world.setups.stream().allMatch(setup -> setup.held == null)
-                        && did(() -> world.setups.forEach(setup -> {
-                            setup.setList(Setup.list(world.setups));
-                            world.admin.restart(setup);
-                        }));
+                        && (remedies.removeIfListed(at) || remedies.bootstrapWithTheRest());
             case FIX_STORE -> at.bucket.down && did(() -> at.bucket.down = false);
             // With a store of its own, the machine is another cluster, and leaves the simulation.
             case OWN_STORE -> !terminal.leaders().isEmpty() && remedies.stop(List.of(at));

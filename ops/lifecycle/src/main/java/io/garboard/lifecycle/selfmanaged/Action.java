@@ -35,7 +35,7 @@ public enum Action {
 
     // Advice for an empty member that is not self-managed.
     BOOTSTRAP_WITHOUT(
-            "Only if no disk has this cluster's data, remove %s from every member's --initial-cluster, and restart them"),
+            "If the cluster runs on members that this list omits, remove this member there, and add it again. Only if no disk has this cluster's data, remove %s from every member's --initial-cluster, and restart them"),
     JOIN_EXISTING(
             "Keep its data. To join it, run etcdctl member add %s there, and restart this member with the flags that it prints"),
     CONTINUE_THERE(
