@@ -89,11 +89,16 @@ final class DeliberateDifferences {
                 .build();
     }
 
-    /** A compaction of more than 16 MiB takes no hash, so the revision is refused as by etcd after a restart. */
+    /**
+     * A compaction of more than 16 MiB takes no hash. As by etcd after a restart, an earlier revision is then refused,
+     * and the compaction's own is hashed anew.
+     */
     static boolean isHashOfALargeCompaction(Message request, World world, Outcome other) {
         return request instanceof HashKVRequest hash
                 && hash.getRevision() <= world.compactedRevision()
-                && other.text().endsWith("required revision has been compacted");
+                && (other.text().endsWith("required revision has been compacted")
+                        || (other.response() instanceof HashKVResponse anew
+                                && anew.getCompactRevision() == hash.getRevision()));
     }
 
     /** HashKVResponse.hash_revision exists since 3.6. */
