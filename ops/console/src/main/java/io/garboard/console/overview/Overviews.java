@@ -84,7 +84,12 @@ public final class Overviews {
             for (MemberOverview member : reached(response).toList()) {
                 // A member's own WAITING role overrides its peers' view. Only the member knows that it is not serving,
                 // and if it is a clone, its peers may see the original under the same id.
-                boolean overrules = member.getHere() && member.getRole() == Role.WAITING && !response.getPartial();
+                // A clone that has served while the original was down differs only by its name.
+                boolean isClone = reached(best)
+                        .anyMatch(known ->
+                                isSame(known, member) && !known.getName().equals(member.getName()));
+                boolean overrules =
+                        member.getHere() && (member.getRole() == Role.WAITING || isClone) && !response.getPartial();
                 members.removeIf(known -> isSame(known, member)
                         && (known.getRole() == Role.UNREACHABLE
                                 || (overrules && known.getName().equals(member.getName()))));

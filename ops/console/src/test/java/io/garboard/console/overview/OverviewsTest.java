@@ -33,4 +33,18 @@ class OverviewsTest {
                 .extracting(found -> found.getCode() + found.getReportedByList() + found.getSinceMillis())
                 .containsExactly("key_service_down[m1, m2]7", "disk_slow[m1]100000");
     }
+
+    @Test
+    void aCloneThatHasServedIsNotHiddenByItsOriginal() {
+        OverviewResponse.Builder original = OverviewResponse.newBuilder();
+        original.addMembersBuilder().setId("a").setName("m1").setHere(true).setRole(MemberOverview.Role.LEADER);
+        original.addMembersBuilder().setId("b").setName("m2").setRole(MemberOverview.Role.FOLLOWER);
+        OverviewResponse.Builder clone = OverviewResponse.newBuilder();
+        clone.addMembersBuilder().setId("a").setName("m3").setHere(true).setRole(MemberOverview.Role.FOLLOWER);
+        clone.addFindingsBuilder().setCode("peer_urls_differ").addReportedBy("m3");
+
+        assertThat(Overviews.combine(List.of(clone.build(), original.build())).getFindingsList())
+                .extracting(Finding::getCode)
+                .containsExactly("peer_urls_differ");
+    }
 }
