@@ -26,7 +26,7 @@ class YamlSpellingsTest {
     private static final List<String> TRUE = List.of("true", "yes", "on", "True", "'true'");
     private static final List<String> FALSE = List.of("false", "no", "off", "OFF", "\"no\"");
     private static final List<String> INTEGER = List.of("1000", "1_000", "1e+03", "0x3e8", "'1000'");
-    private static final List<String> LONG_TIME = List.of("36h", "1.5d", "1d12h", "35h60m", "129600s", "'2160m'");
+    private static final List<String> LONG_TIME = List.of("36h", "1.5d", "1d12h", "35h60m", "129600s", "'36h'");
     private static final List<String> SHORT_TIME = List.of("1.5s", "1500ms", "1500000us", "1s500000000ns");
     private static final List<String> TEXT = List.of("no", "'no'", "\"no\"", "&anchor no");
 

@@ -110,7 +110,7 @@ class ReplanningTest {
                         selection,
                         past,
                         spool,
-                        new Planner.Options(overwrite, Set.of()),
+                        new Planner.Options(overwrite, Set.of("unknown-format")),
                         done,
                         (key, isSecret) -> Optional.empty())
                 .plan(n -> {});

@@ -137,6 +137,8 @@ class SupervisionTest {
     private static final Map<String, Class<?>> UNCHECKED = Map.of(
             "name",
             IllegalStateException.class,
+            "expiryWarning",
+            IllegalStateException.class,
             "options",
             IllegalStateException.class,
             "close",
