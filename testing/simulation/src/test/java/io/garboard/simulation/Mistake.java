@@ -576,6 +576,15 @@ enum Mistake {
             Setup setup = world.any();
             DiskImage image = DiskImage.of(setup);
             world.runFor(20 * SECOND);
+            // No member can save a write that only this one and a minority have: see restarts.md#limits.
+            while (world.setups.stream()
+                            .map(each ->
+                                    each.life().member.membership().status().lastIndex())
+                            .distinct()
+                            .count()
+                    > 1) {
+                world.runFor(SECOND / 10);
+            }
             world.admin.putBack(setup, image);
         }
     },

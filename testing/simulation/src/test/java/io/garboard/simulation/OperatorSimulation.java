@@ -522,8 +522,13 @@ final class OperatorSimulation extends ManagedWorld {
         return setup.get("restore") != null
                 || setup.get("continue-from") != null
                 || (kind == Setup.Kind.KUBEADM && setup.get("initial-cluster") != null)
-                || (setup.kind == Setup.Kind.SELF_MANAGED && !Setup.list(setups).equals(setup.get("initial-cluster")))
+                || (setup.kind == Setup.Kind.SELF_MANAGED && !listsExactlyAll(setup))
                 || (setup.forcesNewCluster && !forgetsFlag);
+    }
+
+    private boolean listsExactlyAll(Setup setup) {
+        return Set.of(Setup.list(setups).split(",", -1))
+                .equals(Set.of(String.valueOf(setup.get("initial-cluster")).split(",", -1)));
     }
 
     private String describe() {

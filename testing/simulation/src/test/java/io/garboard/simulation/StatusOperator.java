@@ -204,7 +204,7 @@ final class StatusOperator {
             case REACH_OTHERS ->
                 remedies.startMachines()
                         || ((text.contains("firewall") || !terminal.leaders().isEmpty()) && remedies.repairNetwork());
-            case ASK_ANY_OTHERS -> remedies.startMachines() || remedies.repairNetwork() || remedies.joinIfUnlisted(at);
+            case ASK_ANY_OTHERS -> remedies.startMachines() || remedies.repairNetwork();
             case START_OTHER, START_RESTORED, CHANGE_IMAGES -> remedies.startMachines() || remedies.repairNetwork();
             case BRING_BACK, PUT_BACK -> remedies.mountDisks() || remedies.startMachines();
             case DECIDE, RESTORE_NEWER ->
@@ -217,8 +217,10 @@ final class StatusOperator {
                                         .toList());
             case REPAIR_OR_RESTORE, SERVE_BACKUP -> remedies.set(text, world.setups);
             case DELIST -> remedies.named(words.group(1)).isEmpty() && remedies.listAll();
-            case LIST_ALL, SETTING_NEEDS_MEMBERS ->
-                world.discarded.isEmpty() && remedies.isMajorityLost() && remedies.listAll();
+            case LIST_ALL ->
+                remedies.joinIfUnlisted(at)
+                        || (world.discarded.isEmpty() && remedies.isMajorityLost() && remedies.listAll());
+            case SETTING_NEEDS_MEMBERS -> world.discarded.isEmpty() && remedies.isMajorityLost() && remedies.listAll();
             case START_OVER ->
                 !world.discarded.isEmpty()
                         && did(() -> {

@@ -11,7 +11,7 @@ public enum Action {
     ASK_OTHERS(
             "This member does not know whether the others are down, or only cut off from it: run garboard status on them first"),
     ASK_ANY_OTHERS(
-            "If the cluster has more nodes than this one, run garboard status there first, and start them or repair the network to them. If they serve without this node, add it with kubeadm join"),
+            "If the cluster has more nodes than this one, run garboard status there first, and start them or repair the network to them"),
     FIX_PEER_TLS(
             "The TLS handshake fails, so a process runs there: correct the peer CA and certificates, or stop that process if it is not a member"),
     REACH_OTHERS(
@@ -24,7 +24,7 @@ public enum Action {
     DELIST(
             "Each needs --self-managed. Only if its disk is lost for good, remove %s from every member's --initial-cluster: the cluster then starts from the newest backup, or empty; later writes are lost"),
     LIST_ALL(
-            "Each needs --self-managed. Only if all disks are lost, list every remaining member as initial-cluster in each one's --cluster-file (this one is %s), which restores the newest backup if there is one; later writes are lost. Delete the file once they are ready"),
+            "Each needs --self-managed. If they serve without this node, add it with kubeadm join. Only if all disks are lost, list every remaining member as initial-cluster in each one's --cluster-file (this one is %s), which restores the newest backup if there is one; later writes are lost. Delete the file once they are ready"),
     LIST_AND_RESTORE(
             "Only if their disks are lost, list every remaining member as initial-cluster in each one's --cluster-file (this one is %s) and set restore: {id: NEW-ID}; writes since the newest backup are lost. Delete the file once they are ready"),
     REPAIR_OR_RESTORE(

@@ -107,6 +107,10 @@ public record Waiting(Reason reason, String cause, List<Advice> advice) {
             return new Waiting(Reason.NO_QUORUM, "this member finds no quorum: " + finding)
                     .withUnreachableAdvice(peers);
         }
+        if (survivors.stream().map(ManagedStatus::getClusterId).distinct().count() > 1) {
+            // Their revisions cannot be compared, so only a person knows which data to keep.
+            return severalClusters(Survey.names(survivors).toString());
+        }
         ManagedStatus newest = Survey.newest(survivors);
         StoredBackups backups = newest.getOwnBackups();
         Waiting waiting = new Waiting(

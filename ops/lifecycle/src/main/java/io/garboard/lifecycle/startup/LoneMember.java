@@ -119,10 +119,22 @@ final class LoneMember {
                 .filter(each -> each.getName().equals(name))
                 .flatMap(each -> each.getPeerUrlsList().stream())
                 .toList();
-        return new Need.AskPeers(others, true, survey -> {
+        Need.Answer<Survey> judge = survey -> {
             asked = others;
             List<ManagedStatus> rivals = survey.where(peer -> leads(peer, survey) && isRival(peer, name, ownUrls));
             return rivals.isEmpty() ? again.get() : claimed();
+        };
+        return new Need.AskPeers(others, true, survey -> {
+            // A stale list may omit the members that give a rival its quorum.
+            List<List<String>> all = Stream.concat(
+                            others.stream(),
+                            survey.where(peer -> isRival(peer, name, ownUrls)).stream()
+                                    .flatMap(peer -> peer.getMembersList().stream())
+                                    .<List<String>>map(ManagedMember::getPeerUrlsList)
+                                    .filter(urls -> Collections.disjoint(urls, ownUrls)))
+                    .distinct()
+                    .toList();
+            return all.size() > others.size() ? new Need.AskPeers(all, true, judge) : judge.with(survey);
         });
     }
 
