@@ -565,6 +565,13 @@ enum Mistake {
         @Override
         void make(OperatorSimulation world) {
             rollBack(world);
+            if (world.random.nextBoolean()) {
+                // It cannot know, so it begins a second lineage once the store is back.
+                world.bucket.down = true;
+                world.await("the member serves", world.any()::serves);
+                world.bucket.down = false;
+                world.caches.excuse();
+            }
             world.runFor(15 * SECOND);
             world.admin.empty(world.any());
         }

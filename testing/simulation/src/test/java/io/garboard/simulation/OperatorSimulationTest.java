@@ -106,7 +106,7 @@ class OperatorSimulationTest {
 
     @Test
     void theRunbookForNewAddressesWorksUnderKubeadm() {
-        check(Mistake.NEW_ADDRESSES, Kind.KUBEADM, 3);
+        check(Mistake.NEW_ADDRESSES, Kind.KUBEADM, 10);
     }
 
     /** The backend lags behind the log, and so still has the peer URL from before the update. */
@@ -149,6 +149,16 @@ class OperatorSimulationTest {
             simulation.isUnattended = true;
             simulation.run(Mistake.ONLY_A_STALE_MEMBER_SURVIVES, Mistake.ONLY_DISK_ROLLED_BACK);
         }
+    }
+
+    @Test
+    void theOperatorChoosesBetweenTheLineagesOfARolledBackDisk() {
+        assertThat(IntStream.range(1, 20).anyMatch(seed -> {
+                    OperatorSimulation simulation = new OperatorSimulation(seed, null, Kind.SELF_MANAGED);
+                    simulation.run(Mistake.ONLY_DISK_ROLLED_BACK_THEN_LOST);
+                    return simulation.counts.containsKey("followed: CHOOSE_TIMELINE");
+                }))
+                .isTrue();
     }
 
     @Test
@@ -239,7 +249,10 @@ class OperatorSimulationTest {
 
     @Test
     void aRolledBackMemberGetsItsBackupsBack() {
-        check(Mistake.ONLY_DISK_ROLLED_BACK, Kind.KUBEADM, 1);
+        OperatorSimulation simulation = new OperatorSimulation(1, null, Kind.KUBEADM);
+        simulation.run(Mistake.ROLLED_BACK_WHILE_THE_STORE_IS_AWAY);
+
+        assertThat(simulation.counts).containsKey("followed: RESTORE_LINEAGE");
     }
 
     @ParameterizedTest

@@ -53,7 +53,7 @@ class KeySimulationTest {
 
     @Test
     void rotationsLockNobodyOut() {
-        repeat(Incident.ROTATE_KEK, 2, 3);
+        repeat(Incident.ROTATE_KEK, 2, 3, 4, 5, 6, 7, 8, 9);
     }
 
     @Test
