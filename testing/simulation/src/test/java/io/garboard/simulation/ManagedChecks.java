@@ -132,7 +132,18 @@ final class ManagedChecks {
         if (life.machine.splitOff || !life.member.membership().status().isLeader() || index <= cluster.membersIndex) {
             return;
         }
-        require(members.stream().filter(ClusterMember::learner).count() <= 1, "two members are added at once");
+        List<ClusterMember> learners =
+                members.stream().filter(ClusterMember::learner).toList();
+        List<ClusterMember> added = learners.stream()
+                .filter(learner -> cluster.members.stream().noneMatch(known -> known.id() == learner.id()))
+                .toList();
+        // A learner that the leader's list omits, as when the only voter that listed it is lost, delays no other.
+        long awaited = learners.stream()
+                .filter(learner -> added.contains(learner)
+                        || life.machine.goal.members().stream()
+                                .anyMatch(listed -> listed.getPeerUrlsList().equals(learner.peerUrls())))
+                .count();
+        require(added.isEmpty() || awaited <= 1, "two members are added at once: " + members);
         for (ClusterMember voter : cluster.voters()) {
             if (members.stream().noneMatch(member -> member.id() == voter.id())) {
                 simulation.count("voters removed");
