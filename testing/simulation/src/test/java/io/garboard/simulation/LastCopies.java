@@ -1,6 +1,8 @@
 package io.garboard.simulation;
 
+import io.garboard.core.datadir.Name;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -37,7 +39,7 @@ final class LastCopies {
     }
 
     void check() {
-        Set<String> missing = missing();
+        Set<String> missing = missing(true);
         Violation.require(missing.isEmpty(), "the last copy of acknowledged writes was deleted: " + missing);
     }
 
@@ -45,14 +47,25 @@ final class LastCopies {
     void destroy(Runnable fault) {
         check();
         fault.run();
-        owed.removeAll(missing());
+        owed.removeAll(missing(false));
     }
 
-    private Set<String> missing() {
+    /** A backend that a snapshot has not finished filling is of no use: the next start deletes it. */
+    private static boolean isHalfInstalled(ManagedMachine machine, String backend) {
+        Set<Path> files = machine.disk.files().keySet();
+        return files.contains(machine.dir.path(Name.NEXT).resolve(backend))
+                && !files.contains(machine.dir.path(Name.INSTALL));
+    }
+
+    private Set<String> missing(boolean countsHalfInstalled) {
         Set<String> missing = new TreeSet<>(owed);
         for (ManagedMachine machine : machines) {
             if (!missing.isEmpty()) {
-                machine.site.onDisk().values().forEach(backend -> backend.rows().forEach(row -> found(row, missing)));
+                machine.site.onDisk().forEach((name, backend) -> {
+                    if (countsHalfInstalled || !isHalfInstalled(machine, name)) {
+                        backend.rows().forEach(row -> found(row, missing));
+                    }
+                });
                 machine.disk.files().forEach((path, file) -> {
                     if (path.toString().endsWith(".wal")) {
                         found(file.copy(0, file.sizeBytes()), missing);
