@@ -2,7 +2,8 @@ package io.garboard.conformance.encryption;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -27,14 +28,24 @@ record SecretSearch(String key, String value) {
             for (Path file : files.filter(Files::isRegularFile).toList()) {
                 String name = file.getFileName().toString();
                 if (name.endsWith(".gz") || name.endsWith(".log")) {
-                    InputStream bytes = new ByteArrayInputStream(Files.readAllBytes(file));
-                    if (isIn((name.endsWith(".gz") ? new GZIPInputStream(bytes) : bytes).readAllBytes())) {
+                    if (isIn(name.endsWith(".gz") ? decompressed(file) : Files.readAllBytes(file))) {
                         found.add(file);
                     }
                 }
             }
         }
         return found;
+    }
+
+    private static byte[] decompressed(Path file) throws IOException {
+        ByteArrayOutputStream content = new ByteArrayOutputStream();
+        try (InputStream stored = Files.newInputStream(file);
+                InputStream in = new GZIPInputStream(stored)) {
+            in.transferTo(content);
+        } catch (EOFException e) {
+            // The kill has cut the file short. What it holds so far is searched.
+        }
+        return content.toByteArray();
     }
 
     /** Returns the URLs of the process that give the Secret to curl with these options. */
