@@ -14,6 +14,7 @@ import io.garboard.core.storage.UncheckedBackendFailure;
 import io.garboard.core.task.Supervisor;
 import io.garboard.core.task.Worker;
 import io.garboard.etcd.rpc.SnapshotResponse;
+import io.garboard.spi.storage.ReadView;
 import io.garboard.spi.storage.StorageException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -83,6 +84,7 @@ final class ClientSnapshot implements SnapshotStream {
     private final PageChunker chunker = new PageChunker(CHUNK_BYTES, this::send);
     private long leftBytes;
     private long compactRevision;
+    private long awaitedCompaction = Long.MAX_VALUE;
 
     // Guarded by this.
     private final ArrayDeque<SnapshotResponse> ready = new ArrayDeque<>();
@@ -278,8 +280,8 @@ final class ClientSnapshot implements SnapshotStream {
         private static final long serialVersionUID = 1;
     }
 
-    /** Opens the view and returns true, or requests a commit and returns false if the backend still lacks entries. */
-    private boolean open() throws StorageException {
+    /** Opens the view and returns true, or requests a commit and returns false if the backend is still behind. */
+    private boolean open() throws StorageException, IOException {
         if (storage.committed().index() < requiredIndex && !isClosed()) {
             storage.requestCommit(requiredIndex);
             return false;
@@ -287,8 +289,26 @@ final class ClientSnapshot implements SnapshotStream {
         BackendView opened = storage.openBackendView();
         reading = begin(opened, BoltWriter.measure());
         compactRevision = LoadedKeySpace.scheduledCompactRevision(opened.view());
+        if (mayHaveSkippedRows(opened.view())) {
+            reading = null;
+            opened.close();
+            storage.requestCommit(appliedIndex.getAsLong() + 1);
+            return false;
+        }
         worker.executeAfter(SECOND_NANOS, this::abortIfIdleOrBlocking);
         return true;
+    }
+
+    /**
+     * Whether the view may still have rows in clear. A re-encryption skips the rows that the leader has compacted, and
+     * another member deletes them later. Only the compaction in the first view counts, so that the wait ends.
+     */
+    private boolean mayHaveSkippedRows(ReadView view) throws StorageException, IOException {
+        awaitedCompaction = Math.min(awaitedCompaction, compactRevision);
+        return afterRevision == 0
+                && !isClosed()
+                && LoadedKeySpace.finishedCompactRevision(view) < awaitedCompaction
+                && SnapshotInfoReader.encryption(view).getReencryption().getComplete();
     }
 
     private Reading begin(BackendView view, BoltWriter writer) {

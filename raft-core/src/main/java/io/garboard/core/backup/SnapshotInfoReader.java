@@ -33,8 +33,12 @@ final class SnapshotInfoReader {
         return new SnapshotInfo(
                 backend.applied().index(),
                 digest(view),
-                EncryptionState.parseFrom(meta(view, EncryptionStore.ROW_KEY)),
+                encryption(view),
                 BackupLineage.parseFrom(meta(view, LineageStore.ROW_KEY)));
+    }
+
+    static EncryptionState encryption(ReadView view) throws StorageException, IOException {
+        return EncryptionState.parseFrom(meta(view, EncryptionStore.ROW_KEY));
     }
 
     private static byte[] meta(ReadView view, String key) throws StorageException {

@@ -76,6 +76,11 @@ public final class LoadedKeySpace {
         return revision(view.get(Tables.META, Compactor.SCHEDULED));
     }
 
+    /** Returns the revision of the latest compaction that has deleted its rows in {@code view}; -1 if there is none. */
+    public static long finishedCompactRevision(ReadView view) throws StorageException {
+        return revision(view.get(Tables.META, Compactor.FINISHED));
+    }
+
     /** Decides which rows a compaction would keep. */
     public interface KeptRows {
 

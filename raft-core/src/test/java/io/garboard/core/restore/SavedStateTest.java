@@ -8,6 +8,9 @@ import com.google.protobuf.ByteString;
 import io.garboard.bolt.BoltWriter;
 import io.garboard.core.backup.ClientSnapshots;
 import io.garboard.core.backup.StreamAbort;
+import io.garboard.core.command.EncryptionState;
+import io.garboard.core.command.Reencryption;
+import io.garboard.core.encryption.EncryptionStore;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.membership.ClusterMembership;
 import io.garboard.core.metrics.DurationObserver;
@@ -18,6 +21,7 @@ import io.garboard.core.storage.BackendLoader;
 import io.garboard.core.storage.BatchRows;
 import io.garboard.core.storage.BufferLimits;
 import io.garboard.core.storage.BufferedStorage;
+import io.garboard.core.storage.DirectCommits;
 import io.garboard.core.storage.InMemoryStorage;
 import io.garboard.core.storage.RowWriter;
 import io.garboard.core.storage.StorageFaultListener.Decision;
@@ -45,6 +49,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import java.util.zip.GZIPOutputStream;
 import java.util.zip.ZipEntry;
@@ -345,6 +350,33 @@ class SavedStateTest {
         assertThat(stream.poll()).as("a piece from before the write's commit").isNull();
         assertThat(stream.failure()).isNull();
         stream.close();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void afterAReencryptionASnapshotWaitsForTheRowsThatTheLeaderHadCompacted(boolean isEncrypted) throws Exception {
+        EncryptionState state = EncryptionState.newBuilder()
+                .setReencryption(Reencryption.newBuilder().setComplete(isEncrypted))
+                .build();
+        putMeta(EncryptionStore.ROW_KEY, state.toByteArray());
+        putMeta("scheduledCompactRev", Revision.key(300, 0));
+
+        SnapshotStream stream = snapshots().open(() -> 0, 0, () -> {});
+        threads.runAll();
+        assertThat(stream.poll() == null).isEqualTo(isEncrypted);
+
+        putMeta("scheduledCompactRev", Revision.key(400, 0));
+        putMeta("finishedCompactRev", Revision.key(300, 0));
+        threads.advanceTo(threads.nanoTime() + TimeUnit.SECONDS.toNanos(1));
+        threads.runAll();
+        assertThat(stream.poll()).isNotNull();
+        stream.close();
+    }
+
+    private void putMeta(String key, byte[] value) throws StorageException {
+        WriteBatch batch = new WriteBatch();
+        batch.put(Tables.META, key.getBytes(US_ASCII), value);
+        DirectCommits.commit(backend, batch);
     }
 
     @Test
