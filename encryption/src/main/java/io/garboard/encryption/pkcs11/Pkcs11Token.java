@@ -18,14 +18,13 @@ import java.security.ProviderException;
 import java.security.Security;
 import java.security.UnrecoverableKeyException;
 import java.util.Arrays;
-import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A PKCS#11 token, accessed through the JDK's SunPKCS11. The first call loads the native library. Later calls reuse
- * the provider until its sessions are lost: it would hand out their handles forever. Each provider keeps a thread for
- * good, so no other failure replaces it.
+ * the provider until the token fails, since it would hand out the handles of lost sessions forever. {@link
+ * ProviderReplacements} limits how often that happens.
  */
 final class Pkcs11Token implements KeyStoreOpener {
 
@@ -33,19 +32,20 @@ final class Pkcs11Token implements KeyStoreOpener {
     private static final Pattern SESSION_LOST = Pattern.compile(
             "CKR_(SESSION_HANDLE_INVALID|SESSION_CLOSED|USER_NOT_LOGGED_IN|DEVICE_REMOVED|TOKEN_NOT_PRESENT|(KEY|OBJECT)_HANDLE_INVALID)");
 
-    private static final long REPLACE_NANOS = TimeUnit.MINUTES.toNanos(5);
-
     private final Path configFile;
     private final Pin pin;
 
     /** Guarded by this. */
     private @Nullable Provider provider;
 
-    /** When a provider was last discarded; null if none was. Guarded by this. */
-    private @Nullable Long discardedNanos;
+    /** Guarded by this. */
+    private final ProviderReplacements replacements = new ProviderReplacements();
 
     /** The last keystore that {@link #provider} has loaded; null if none. */
     private volatile @Nullable KeyStore loaded;
+
+    /** Until the token has worked, a general error means that it is misconfigured. */
+    private volatile boolean hasWorked;
 
     // The stamps of the PINs that the token last accepted and rejected.
     private volatile String accepted = "";
@@ -64,10 +64,10 @@ final class Pkcs11Token implements KeyStoreOpener {
         } catch (IOException e) {
             String reason = reason(e);
             // Vendors also report a lost connection with a general error, or one of their own.
-            if (!isSessionLost(e) && !(reason.matches("(CKR_(?!PIN_)|0x).*") && mayReplaceProvider())) {
+            boolean mayBeLost = isSessionLost(e) || (hasWorked && reason.matches("(CKR_(?!PIN_)|0x).*"));
+            if (!mayBeLost || !discard(used)) {
                 throw e;
             }
-            discard(used);
             return open(provider());
         }
     }
@@ -108,22 +108,16 @@ final class Pkcs11Token implements KeyStoreOpener {
         return String.valueOf(Throwables.getRootCause(failure).getMessage());
     }
 
-    /** After a general error. A token that has never worked is misconfigured, and one that is away is tried seldom. */
-    private synchronized boolean mayReplaceProvider() {
-        return loaded != null || (discardedNanos != null && System.nanoTime() - discardedNanos >= REPLACE_NANOS);
-    }
-
-    private synchronized void discard(Provider failed) {
-        // By identity: providers of one token are equal as maps.
-        @SuppressWarnings("ReferenceEquality")
-        boolean isCurrent = provider == failed;
-        if (isCurrent) {
+    /** Returns whether the next call gets another provider than {@code failed}. */
+    @SuppressWarnings("ReferenceEquality") // Providers of one token are equal as maps.
+    private synchronized boolean discard(Provider failed) {
+        if (provider == failed && replacements.take(System.nanoTime())) {
             provider = null;
             loaded = null;
-            discardedNanos = System.nanoTime();
             // The next login presents the PIN, which may have changed, so only one call at a time may try it.
             accepted = "";
         }
+        return provider != failed;
     }
 
     private KeyStore open(Provider used) throws KeyServiceException, IOException, GeneralSecurityException {
@@ -159,6 +153,7 @@ final class Pkcs11Token implements KeyStoreOpener {
             store.load(null, entered);
             accepted = stamp;
             loaded = store;
+            hasWorked = true;
         } catch (IOException e) {
             if (e.getCause() instanceof UnrecoverableKeyException) {
                 rejected = stamp;
