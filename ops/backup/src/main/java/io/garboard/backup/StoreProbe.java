@@ -100,7 +100,7 @@ final class StoreProbe {
         List<BackupFile> chain = saved.readableChain();
         try {
             if (!chain.isEmpty()) {
-                keyring.check(saved, StoredLineage.end(chain));
+                keyring.check(saved, chain);
             }
         } catch (UnreadableBackupException e) {
             replace(saved, chain.get(0), e);

@@ -7,6 +7,7 @@ import io.garboard.core.backup.LineageStore;
 import io.garboard.core.command.BackupLineage;
 import io.garboard.core.command.BackupMark;
 import io.garboard.core.command.EncryptionState;
+import io.garboard.core.command.Reencryption;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.service.BackupService;
 import io.garboard.core.service.ResponseCallback;
@@ -63,6 +64,21 @@ final class FakeMember implements BackupService {
         encryption = EncryptionState.newBuilder()
                 .setVersion(version)
                 .setKeyring(ByteString.copyFrom(keyring.toBytes()))
+                .build();
+        setUsers("with " + kek);
+    }
+
+    /** Re-encrypts with a new data key under this key encryption key, and retires the first, as {@code rotate} does. */
+    void reencryptWith(String kek) throws Keyring.FormatException {
+        Keyring.Epoch second = Keyring.Epoch.of(
+                2, Keyring.Algorithm.HKDF_SHA256_AES_256_GCM, "fake", new WrappedKey(kek, new byte[1]), Instant.EPOCH);
+        Keyring keyring = Keyring.parse(encryption.getKeyring().toByteArray())
+                .withEpoch(second)
+                .activated(2)
+                .retired(1, Instant.EPOCH);
+        encryption = encryption.toBuilder()
+                .setKeyring(ByteString.copyFrom(keyring.toBytes()))
+                .setReencryption(Reencryption.newBuilder().setNumber(2).setComplete(true))
                 .build();
         setUsers("with " + kek);
     }

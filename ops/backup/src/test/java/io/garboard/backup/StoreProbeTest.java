@@ -56,6 +56,24 @@ class StoreProbeTest {
         run(4, true);
     }
 
+    @Test
+    void aChainIsNotRestorableWithoutTheKeyOfItsFullBackupsRows(@TempDir Path other) throws Exception {
+        SteppedWriter writer = new SteppedWriter(other, new MemoryStore());
+        writer.member.wrapWith("old");
+        writer.save(1);
+        writer.member.reencryptWith("new");
+        writer.pass(Duration.ofSeconds(5));
+        writer.task.capture.step();
+        writer.task.upload.step();
+        SavedChain saved = writer.task.timeline().orElseThrow().saved();
+        assertThat(saved.chain()).hasSize(2);
+        writer.lostKeks.add("old");
+
+        writer.task.probe.step();
+
+        assertThat(saved.revision()).isZero();
+    }
+
     private LocalKeyFile keyFile() {
         return new LocalKeyFile(directory.resolve("key"), new SecureRandom(), () -> now);
     }
