@@ -42,7 +42,7 @@ final class ModelRestore {
                         StateMachineStorage backend = cluster.members.get(0).emptyBackend();
                         ChainReader.Result result = reader.restore(attempt, backend, left -> {});
                         if (bump > 0) {
-                            RevisionBumps.write(backend, attempt.revision() + bump);
+                            RevisionBumps.write(backend, attempt.revision(), attempt.revision() + bump);
                         }
                         return result;
                     } catch (StorageException e) {

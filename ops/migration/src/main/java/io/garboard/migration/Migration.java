@@ -410,6 +410,7 @@ public final class Migration implements AutoCloseable {
         fence.lowerAll();
         fence.withdraw();
         source.delete(CopyMark.KEY);
+        source.delete(CopyMark.SAVING_KEY);
     }
 
     @Override

@@ -58,6 +58,7 @@ final class Promotion {
     boolean promote() throws IOException {
         return applyIfStillCopy(
                         Txns.delete(CopyMark.KEY),
+                        Txns.delete(CopyMark.SAVING_KEY),
                         Txns.delete(Takeover.SWITCHING_KEY),
                         Txns.delete(Takeover.TARGET_KEY),
                         Txns.put(Takeover.KEY, sourceId))

@@ -4,7 +4,9 @@ import io.garboard.client.MemberClient;
 import io.garboard.client.SnapshotSave;
 import io.garboard.client.UpstreamConfig;
 import io.garboard.config.ListenUrl;
+import io.garboard.core.service.CopyMark;
 import io.garboard.core.service.RequestContext;
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -44,7 +46,11 @@ public final class RemoteCluster implements AutoCloseable {
     /** Marks the cluster as the source of a migration, and saves a snapshot of it. */
     public void save(Path file, LongConsumer leftBytes) throws IOException {
         Migration.mark(cluster);
-        SnapshotSave.run(client, file, leftBytes);
+        cluster.putOwnId(CopyMark.SAVING_KEY);
+        Closeable saving = () -> cluster.delete(CopyMark.SAVING_KEY);
+        try (saving) {
+            SnapshotSave.run(client, file, leftBytes);
+        }
     }
 
     @Override

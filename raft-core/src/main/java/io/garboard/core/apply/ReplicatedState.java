@@ -186,6 +186,7 @@ public final class ReplicatedState implements StateMachine {
         try {
             // A migration fetches the lost writes from its source again, by their revisions.
             if (MigrationCopy.isCopy(store, headers)) {
+                LOG.info("keeping revision {}, since this is the copy in a migration", store.appliedRevision());
                 return;
             }
             long before = store.appliedRevision();

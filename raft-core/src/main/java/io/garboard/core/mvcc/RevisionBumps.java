@@ -2,7 +2,9 @@ package io.garboard.core.mvcc;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import io.garboard.core.row.KeyValueRow;
 import io.garboard.core.row.Revision;
+import io.garboard.core.service.CopyMark;
 import io.garboard.core.storage.BufferedStorage;
 import io.garboard.core.storage.DirectCommits;
 import io.garboard.core.storage.RowReader;
@@ -11,6 +13,7 @@ import io.garboard.spi.storage.StateMachineStorage;
 import io.garboard.spi.storage.StorageException;
 import io.garboard.spi.storage.WriteBatch;
 import java.nio.ByteBuffer;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,6 +22,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The new revision is read off the clock, because nothing in the data tells a second restore of a snapshot from the
  * first. See ADR 0054.
+ *
+ * <p>The bump of a restore deletes the {@link CopyMark}: no migration can continue there, and the mark would suspend
+ * lease expiry and later bumps.
  */
 public record RevisionBumps(BufferedStorage storage, MvccStore store) {
 
@@ -57,8 +63,15 @@ public record RevisionBumps(BufferedStorage storage, MvccStore store) {
     }
 
     /** Bumps a restored backend that no member has opened yet. The caller must fsync it. */
-    public static void write(StateMachineStorage backend, long revision) throws StorageException {
+    public static void write(StateMachineStorage backend, long restored, long revision) throws StorageException {
         WriteBatch batch = new WriteBatch();
+        if (revision - 1 > restored) {
+            // The compaction removes this tombstone, so it does no harm if there is no such key.
+            batch.put(
+                    Tables.KEY,
+                    Revision.tombstoneKey(revision - 1, 0),
+                    KeyValueRow.encodeTombstone(CopyMark.KEY.toByteArray()));
+        }
         batch.put(Tables.KEY, Revision.key(revision, 0), new byte[0]);
         batch.put(Tables.META, Compactor.SCHEDULED, Revision.key(revision, 0));
         DirectCommits.commit(backend, batch);
@@ -69,6 +82,9 @@ public record RevisionBumps(BufferedStorage storage, MvccStore store) {
         if (revision == 0) {
             storage.put(Tables.META, DUE_ROW.getBytes(US_ASCII), new byte[] {1});
         } else if (read(storage.readWaiting(), DUE_ROW) != null) {
+            if (store.existsInAppliedState(CopyMark.KEY)) {
+                store.deleteKeys(List.of(CopyMark.KEY.toByteArray()));
+            }
             bump(Math.max(revision, store.appliedRevision() + 1));
         }
     }

@@ -8,6 +8,7 @@ import io.garboard.core.command.Command;
 import io.garboard.core.datadir.MemoryBackends;
 import io.garboard.core.mvcc.MvccStore;
 import io.garboard.core.mvcc.RevisionBumps;
+import io.garboard.core.service.CopyMark;
 import io.garboard.core.storage.BufferLimits;
 import io.garboard.core.wal.FaultDisk;
 import io.garboard.etcd.rpc.PutRequest;
@@ -51,6 +52,19 @@ class RevisionBumpsTest {
 
         assertThat(member.store.currentRevision()).isEqualTo(1_001);
         assertThat(member.store.compactedRevision()).isEqualTo(1_000);
+    }
+
+    @Test
+    void theBumpOfARestoreEndsAMigration() throws Exception {
+        StateFixture member = fixture();
+        Command mark = Command.newBuilder()
+                .setPut(PutRequest.newBuilder().setKey(CopyMark.KEY))
+                .build();
+
+        member.apply(1, 1, List.of(mark, bump(0), bump(1_000)));
+
+        assertThat(member.store.keys()).isZero();
+        assertThat(member.store.currentRevision()).isEqualTo(1_000);
     }
 
     @Test

@@ -11,6 +11,12 @@ public final class CopyMark {
 
     public static final ByteString KEY = ByteString.copyFromUtf8("/garboard/copy-of");
 
+    /**
+     * Exists only while a migration saves its snapshot. {@link #KEY} stays in the original, and so is also in the
+     * snapshots from which it recovers after a disaster. Those must not become copies.
+     */
+    public static final ByteString SAVING_KEY = ByteString.copyFromUtf8("/garboard/saving-copy");
+
     private CopyMark() {}
 
     /** Returns the marker key's value that names the given cluster as the original. */

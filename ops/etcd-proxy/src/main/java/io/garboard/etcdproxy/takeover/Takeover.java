@@ -49,7 +49,8 @@ public final class Takeover {
     public static final ByteString TARGET_KEY = ByteString.copyFromUtf8("/garboard/switching-to");
 
     /** All keys that a migration writes. */
-    public static final Set<ByteString> KEYS = Set.of(CopyMark.KEY, KEY, SWITCHING_KEY, TARGET_KEY);
+    public static final Set<ByteString> KEYS =
+            Set.of(CopyMark.KEY, CopyMark.SAVING_KEY, KEY, SWITCHING_KEY, TARGET_KEY);
 
     /** How long a proxy may serve reads from the source, from the start of a check that found it still in use. */
     public static final long READ_LEASE_MILLIS = 600;

@@ -76,7 +76,7 @@ public record Restoration(DataDir dir, BackendOpener backends, Bootstrap.Result 
                 var unused = state.check();
             }
             Bump bump = options.bump();
-            if (bump instanceof Bump.Default && state.hasKey(CopyMark.KEY)) {
+            if (bump instanceof Bump.Default && state.hasKey(CopyMark.SAVING_KEY)) {
                 warnings.accept(
                         "the snapshot is of a migration, so it keeps its revision. If you restore it for any other"
                                 + " purpose, do that again with --bump-revision auto");
@@ -112,7 +112,7 @@ public record Restoration(DataDir dir, BackendOpener backends, Bootstrap.Result 
                 long restored = loader.run(backend, work);
                 long bumped = bumped(bump, restored, bumpsAtStart);
                 if (bumped > restored) {
-                    RevisionBumps.write(backend, bumped);
+                    RevisionBumps.write(backend, restored, bumped);
                 }
                 return bumped;
             });

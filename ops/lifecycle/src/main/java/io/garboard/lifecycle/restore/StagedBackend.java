@@ -124,7 +124,7 @@ final class StagedBackend {
         try (StateMachineStorage backend = backends.open(dir.path(Name.RESTORED))) {
             // The old cluster may have written more backups since this backend was staged.
             LineageStore.addReplaced(backend, plan.replacedTimelines());
-            RevisionBumps.write(backend, revision);
+            RevisionBumps.write(backend, plan.revision(), revision);
             LogBootstrap.initializeRestored(backend);
             new RestoreRecord(revision, restoreId).writeTo(store);
             reset.run();

@@ -73,6 +73,27 @@ class MigrationTest {
         }
     }
 
+    @Test
+    void aLaterSnapshotOfTheSourceRecoversAsAnyOtherDoes() throws Exception {
+        try (ServerProcess etcd = ServerProcess.launch(ServerKind.ETCD);
+                ServerProcess copy = Copies.prepare(ServerKind.firstUnderTest());
+                ServerProcess recovered = ServerProcess.prepare(ServerKind.firstUnderTest())) {
+            Copies.restore(etcd, copy, directory);
+            String nightly = directory.resolve("nightly.db").toString();
+            Tool.GARBOARD.output("snapshot", "save", nightly, "--endpoints", etcd.endpoint());
+            String dataDir = recovered.dataDirectory().toString();
+            String backend = recovered.kind() == ServerKind.GARBOARD_SQLITE ? "sqlite" : "lmdb";
+            Tool.GARBOARD.output("snapshot", "restore", nightly, "--data-dir", dataDir, "--backend", backend);
+            recovered.start();
+
+            assertThat(new Etcdctl(recovered.endpoint())
+                            .run("get", "--prefix", "", "-w", "fields")
+                            .out())
+                    .containsPattern("\"Revision\" : \\d{10,}")
+                    .contains("\"Count\" : 0");
+        }
+    }
+
     /** An attempt that was killed leaves an etcd that takes no writes. */
     @Test
     void abortedMigrationUnfencesTheSourceAndPreventsTakeover() throws Exception {
