@@ -53,6 +53,8 @@ encryption:
 # The backup file, as in docs/backup-restore.md; empty for no backups. keyService defaults to /etc/garboard/keys/backup.key.
 # The hook makes no key that backups need: create those first, as in docs/kubernetes.md.
 backup: {}
+# With two replicas, the backup store decides which may go on alone: docs/witness.md. Other sizes ignore it.
+witness: false
 
 # Mode cluster: turns etcd's authentication on, before a Pod is ready. A client then needs a user named after its certificate.
 # If that is still off, rootUsers are created with the role root. false does not turn it off again.

@@ -402,6 +402,19 @@ tests:
             exp_annotations:
               summary: 'm1 has no leader, and takes no writes.'
               runbook: disaster-recovery.md#recover-from-quorum-loss
+  - name: GarboardRunsAlone
+    interval: 1m
+    input_series:
+      - {series: 'garboard_witness_alone{job="g", instance="m1"}', values: '0x2 1x20'}
+    alert_rule_test:
+      - {alertname: GarboardRunsAlone, eval_time: 5m, exp_alerts: []}
+      - alertname: GarboardRunsAlone
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: g, instance: m1}
+            exp_annotations:
+              summary: 'm1 runs alone, and has the only copy of the latest writes.'
+              runbook: witness.md#monitoring
   - name: GarboardAlarm
     interval: 1m
     input_series:

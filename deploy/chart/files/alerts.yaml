@@ -33,6 +33,13 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} has no leader, and takes no writes.'
           runbook: disaster-recovery.md#recover-from-quorum-loss
+      - alert: GarboardRunsAlone
+        expr: garboard_witness_alone == 1
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.instance }} runs alone, and has the only copy of the latest writes.'
+          runbook: witness.md#monitoring
       - alert: GarboardAlarm
         expr: max by (job, code) (garboard_problem{code=~".*_alarm"}) == 1
         labels: {severity: critical}
@@ -48,7 +55,7 @@ groups:
           summary: '{{ $labels.instance }} reports {{ $labels.code }}: run garboard status.'
           runbook: troubleshooting.md#problems-by-code
       - alert: GarboardProblem
-        expr: garboard_problem{code=~"backup_failing|backup_store_split|history_fills_quota|peer_port_open|peers_trust_clients|learner_down|setting_left_behind|writes_may_be_missing|member_lagging|handshakes_fail|.*_differ"} == 1
+        expr: garboard_problem{code=~"backup_failing|witness_unusable|backup_store_split|history_fills_quota|peer_port_open|peers_trust_clients|learner_down|setting_left_behind|writes_may_be_missing|member_lagging|handshakes_fail|.*_differ"} == 1
         for: 5m
         labels: {severity: warning}
         annotations:

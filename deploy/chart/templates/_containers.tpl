@@ -76,6 +76,9 @@
     {{- if $v.backup }}
     - --backup-config=/etc/garboard/config/backup.yaml
     {{- end }}
+    {{- if $v.witness }}
+    - --witness
+    {{- end }}
     {{- end }}
     {{- range $main | ternary $v.extraArgs $v.events.extraArgs }}
     - {{ quote . }}

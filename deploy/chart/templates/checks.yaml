@@ -39,6 +39,12 @@
 {{- if and (not (include "garboard.selfManaged" .)) (or $v.replicas $v.restore $v.continueFrom) }}
   {{- fail "replicas, restore and continueFrom need self-managed members: set selfManaged=true, or proxy.replicas for a proxy" }}
 {{- end }}
+{{- if and $v.witness (not $v.backup) }}
+  {{- fail "witness is set, but there is no backup store: set backup" }}
+{{- end }}
+{{- if and $v.witness $v.events.enabled (eq (include "garboard.replicas" .) "2") }}
+  {{- fail "the store for events has no witness, so two replicas would not survive a failure: set events.enabled=false" }}
+{{- end }}
 {{- if and $v.restore (not $v.backup) }}
   {{- fail "restore is set, but there is no backup store: set backup" }}
 {{- end }}

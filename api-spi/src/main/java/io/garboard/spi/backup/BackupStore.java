@@ -37,6 +37,17 @@ public interface BackupStore extends Closeable {
     NewFile create(String name) throws IOException;
 
     /**
+     * Saves a small file only if its name is free. Of all calls for one name, from any machine, at most one may succeed,
+     * and the file never changes afterwards. Only {@code --witness} needs this method.
+     *
+     * @return false if the name is taken, even by an earlier try of this call
+     * @throws IOException if the outcome is unknown
+     */
+    default boolean createExclusive(String name, byte[] content) throws IOException {
+        throw new IOException("this type of backup store cannot create a file exclusively");
+    }
+
+    /**
      * Reads a file from its beginning.
      *
      * @throws ArchivedFileException if the file is in cold storage

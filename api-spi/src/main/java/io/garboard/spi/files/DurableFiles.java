@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.channels.ClosedByInterruptException;
 import java.nio.channels.FileChannel;
 import java.nio.file.AccessDeniedException;
+import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -32,6 +33,19 @@ public final class DurableFiles {
         fsync(temporary);
         Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
         fsync(file.toAbsolutePath().resolveSibling("."));
+    }
+
+    /** Fsyncs a complete file, and links it to a name in its directory. Returns false if that name is taken. */
+    public static boolean link(Path temporary, Path file) throws IOException {
+        fsync(temporary);
+        try {
+            Files.createLink(file, temporary);
+            return true;
+        } catch (FileAlreadyExistsException e) {
+            return false;
+        } finally {
+            fsync(file.toAbsolutePath().resolveSibling("."));
+        }
     }
 
     /** Creates a directory and its missing parents. */

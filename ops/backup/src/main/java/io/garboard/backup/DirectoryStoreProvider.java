@@ -35,7 +35,7 @@ public final class DirectoryStoreProvider implements BackupStoreProvider {
 
     private static final Pattern UNFINISHED_NAME = Pattern.compile("(.+?)(?:\\.aes)?\\.\\d+\\.part");
     private static final Pattern RECORD_NAME =
-            Pattern.compile("restored_r\\d+(_id-.+)?|rejected_restore-.+|probe_[0-9a-f-]{36}");
+            Pattern.compile("restored_r\\d+(_id-.+)?|rejected_restore-.+|probe_[0-9a-f-]{36}|witness_.+");
     /** An unfinished file that has not been modified for this long is considered abandoned. */
     private static final Duration ABANDONED = Duration.ofHours(1);
 
@@ -84,6 +84,14 @@ public final class DirectoryStoreProvider implements BackupStoreProvider {
                 deleteAbandoned(file.part);
             }
             return file;
+        }
+
+        @Override
+        public boolean createExclusive(String name, byte[] content) throws IOException {
+            try (Unfinished file = new Unfinished(directory.resolve(name))) {
+                file.write(content);
+                return file.link();
+            }
         }
 
         /** Deletes old unfinished files. The newly created {@code latest} supplies the file server's time. */
@@ -200,6 +208,12 @@ public final class DirectoryStoreProvider implements BackupStoreProvider {
             } catch (NoSuchFileException e) {
                 DurableFiles.replace(part, target);
             }
+        }
+
+        /** Commits the file unless its name is taken. Unlike a rename, a link never replaces a file, even over NFS. */
+        boolean link() throws IOException {
+            out.close();
+            return DurableFiles.link(part, target);
         }
 
         @Override

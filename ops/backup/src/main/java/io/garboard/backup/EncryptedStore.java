@@ -10,6 +10,7 @@ import io.garboard.spi.encryption.KeyEncryptionService;
 import io.garboard.spi.encryption.KeyServiceException;
 import io.garboard.spi.encryption.WrappedKey;
 import java.io.BufferedInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -191,22 +192,37 @@ public final class EncryptedStore implements BackupStore {
         NewFile target = store.create(name + SUFFIX);
         boolean done = false;
         try {
-            List<String> header = List.of(
-                    MAGIC,
-                    key.provider(),
-                    key.wrapped().keyId(),
-                    Base64.getEncoder().encodeToString(key.wrapped().bytes()));
-            target.write((String.join("\n", header) + "\n").getBytes(UTF_8));
-            EncryptedFile file = new EncryptedFile(
-                    target, key.cipher().newEncryptingStream(nonClosing(target), associatedData(header, name)));
+            EncryptedFile file = new EncryptedFile(target, encrypting(key, name, nonClosing(target)));
             done = true;
             return file;
-        } catch (GeneralSecurityException e) {
-            throw new IOException("a backup cannot be encrypted: " + e, e);
         } finally {
             if (!done) {
                 target.close();
             }
+        }
+    }
+
+    @Override
+    public boolean createExclusive(String name, byte[] content) throws IOException {
+        ByteArrayOutputStream stored = new ByteArrayOutputStream();
+        try (OutputStream file = encrypting(writingKey(), name, stored)) {
+            file.write(content);
+        }
+        return store.createExclusive(name + SUFFIX, stored.toByteArray());
+    }
+
+    /** Writes a file's header, and returns the stream for its content. */
+    private static OutputStream encrypting(DataKey key, String name, OutputStream target) throws IOException {
+        List<String> header = List.of(
+                MAGIC,
+                key.provider(),
+                key.wrapped().keyId(),
+                Base64.getEncoder().encodeToString(key.wrapped().bytes()));
+        target.write((String.join("\n", header) + "\n").getBytes(UTF_8));
+        try {
+            return key.cipher().newEncryptingStream(target, associatedData(header, name));
+        } catch (GeneralSecurityException e) {
+            throw new IOException("a backup cannot be encrypted: " + e, e);
         }
     }
 

@@ -44,6 +44,13 @@ final class TimedStore implements BackupStore {
     }
 
     @Override
+    public boolean createExclusive(String name, byte[] content) throws IOException {
+        try (StoreWorker worker = worker("write " + name)) {
+            return worker.call(() -> store.createExclusive(name, content));
+        }
+    }
+
+    @Override
     public InputStream open(String name) throws IOException {
         StoreWorker worker = worker("read " + name);
         return new Download(worker, worker.open(() -> store.open(name)));

@@ -4,6 +4,7 @@ import io.garboard.core.disk.WalFsyncs;
 import io.garboard.core.service.FenceAlarms;
 import io.garboard.core.service.Member;
 import io.garboard.core.service.MemberMetric;
+import io.garboard.core.service.WitnessStatus;
 import io.garboard.core.service.WriteRefusal;
 import io.garboard.etcd.rpc.AlarmMember;
 import io.garboard.etcd.rpc.AlarmType;
@@ -33,8 +34,15 @@ public final class MemberCheck implements Check {
 
     @Override
     public void run(Consumer<Problem> found) {
+        WitnessStatus witness = member.metrics().witness();
         if (!member.hasLeader()) {
-            found.accept(NO_LEADER);
+            found.accept(noLeader(witness));
+        }
+        if (witness.state() != WitnessStatus.State.IGNORED
+                && !witness.obstacle().isEmpty()) {
+            found.accept(ProblemCode.WITNESS_UNUSABLE
+                    .of("The witness cannot be used, so the next failure of a member stops the cluster")
+                    .withError(witness.obstacle()));
         }
         if (member.metrics().value(MemberMetric.APPLY_STALLED) == 1) {
             found.accept(ProblemCode.APPLY_STALLED
@@ -59,6 +67,19 @@ public final class MemberCheck implements Check {
                                     "Compact, since history fills the quota. Stop any writer that is named.")
                             : problem);
         }
+    }
+
+    static Problem noLeader(WitnessStatus witness) {
+        if (witness.state() != WitnessStatus.State.BEHIND) {
+            return NO_LEADER;
+        }
+        String other = witness.other();
+        return ProblemCode.NO_QUORUM
+                .of("This member waits for " + other + ", which has gone on alone and may have later writes")
+                .withNextStep(
+                        "Start " + other + " with its disk, and check the network. If it is lost for good, restore"
+                                + " the newest backup: continue-from with this member loses every write that " + other
+                                + " took alone.");
     }
 
     private void checkDisk(Consumer<Problem> found) {

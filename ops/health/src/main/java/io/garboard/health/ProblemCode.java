@@ -135,6 +135,11 @@ public enum ProblemCode {
             3,
             "backup-restore.md#monitoring",
             "Check the backup store's address, credentials and free space, or the key service if the error names it."),
+    WITNESS_UNUSABLE(
+            Severity.WARNING,
+            10,
+            "witness.md#monitoring",
+            "Correct what the error names. Until then, stop neither member."),
     DISK_SLOW(
             Severity.WARNING,
             0,

@@ -31,6 +31,7 @@ import io.garboard.core.mvcc.RevisionBumps;
 import io.garboard.core.node.FaultHandler;
 import io.garboard.core.node.Node.ReadIndexCallback;
 import io.garboard.core.node.NodeEnvironment;
+import io.garboard.core.node.PeerPositions;
 import io.garboard.core.node.RaftNode;
 import io.garboard.core.peer.PeerNetwork;
 import io.garboard.core.raft.InvariantViolation;
@@ -46,12 +47,15 @@ import io.garboard.core.service.MemberMetrics;
 import io.garboard.core.service.MemberReport;
 import io.garboard.core.service.PendingChanges;
 import io.garboard.core.service.WatchService;
+import io.garboard.core.service.WitnessStatus;
 import io.garboard.core.snapshot.SnapshotIdentity;
 import io.garboard.core.storage.BackendScrub;
 import io.garboard.core.storage.BufferedStorage;
 import io.garboard.core.storage.LocalRows;
 import io.garboard.core.task.HeapBudget;
 import io.garboard.core.wal.WalIdentity;
+import io.garboard.core.witness.MemberWitness;
+import io.garboard.core.witness.WitnessStore;
 import io.garboard.etcd.rpc.AlarmMember;
 import io.garboard.etcd.rpc.AlarmType;
 import io.garboard.etcd.rpc.ResponseHeader;
@@ -64,6 +68,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -88,6 +93,7 @@ public final class RaftMember implements Member, AutoCloseable {
     private final CorruptionMonitor corruption;
     private final BackendScrub scrub;
     private final RestoreBump restoreBump;
+    private final @Nullable MemberWitness witness;
 
     /**
      * Opens the state, replays the WAL and starts the loops. Does not wait for a leader.
@@ -203,6 +209,11 @@ public final class RaftMember implements Member, AutoCloseable {
                 state.storage(),
                 state.lessor(),
                 faults);
+        WitnessStore witnessStore = environment.witness();
+        witness = witnessStore == null
+                ? null
+                : new MemberWitness(
+                        witnessStore, identity, state.members(), environment.threads(), environment.random()::nextLong);
         machine = state.machine(config, environment, snapshots.incoming(), () -> {
             try {
                 handshakeState.record();
@@ -214,12 +225,19 @@ public final class RaftMember implements Member, AutoCloseable {
             }
             addresses.refresh();
             removal.check();
+            endForcedOut();
             memberStorage.voters(state.members().voters().size());
         });
         memberStorage.voters(state.members().voters().size());
         List<byte[]> bootstrapEntries =
                 LogBootstrap.bootstrapEntries(config.cluster().initialMembers());
         LeaderChangeHandler leaderChanges = new LeaderChangeHandler(config, state.headers(), state.lessor());
+        PeerPositions positions = new PeerPositionPoll(
+                network.directory(),
+                identity,
+                handshakeState.origin(),
+                state.members().members(),
+                machine.applied().index());
         NodeEnvironment nodeEnvironment = new NodeEnvironment(
                 environment.threads(),
                 environment.disk(),
@@ -231,12 +249,8 @@ public final class RaftMember implements Member, AutoCloseable {
                 observers.walFsync(),
                 observers.walWrite(),
                 faults,
-                new PeerPositionPoll(
-                        network.directory(),
-                        identity,
-                        handshakeState.origin(),
-                        state.members().members(),
-                        machine.applied().index()));
+                witness == null ? positions : witness.guarding(positions),
+                witness);
         try {
             if (config.cluster().forceNew()) {
                 LogBootstrap.removeOtherMembers(config, environment, machine);
@@ -257,11 +271,13 @@ public final class RaftMember implements Member, AutoCloseable {
         } catch (IOException e) {
             // Release everything, since a self-managed member's process keeps running after a failed start.
             scheduler.close();
+            closeWitness();
             snapshots.close();
             closeAfter(e, state);
             throw e;
         }
         snapshots.attach(node);
+        endForcedOut();
         state.hub().start(environment.threads());
         services = new MemberServices(config, environment, state, node, snapshots, scheduler, faults);
         restoreBump = new RestoreBump(
@@ -286,7 +302,15 @@ public final class RaftMember implements Member, AutoCloseable {
                 faults.halt("the backend is corrupt: " + damage.getMessage(), damage);
             }
         });
-        metrics = new RaftMemberMetrics(node, state, services, peers, memberStorage, snapshots, scrub);
+        metrics = new RaftMemberMetrics(
+                node,
+                state,
+                services,
+                peers,
+                memberStorage,
+                snapshots,
+                scrub,
+                witness == null ? () -> WitnessStatus.OFF : witness::status);
         corruption = new CorruptionMonitor(
                 services.proposals(), network, state.members(), services.maintenance(), self, config.requestMillis());
         AttributePublisher attributes = new AttributePublisher(
@@ -312,6 +336,18 @@ public final class RaftMember implements Member, AutoCloseable {
                 state.store().currentRevision(),
                 state.store().keys(),
                 (nanoClock.getAsLong() - startNanos) / 1_000_000);
+    }
+
+    private void endForcedOut() {
+        if (witness != null) {
+            witness.endForcedOut();
+        }
+    }
+
+    private void closeWitness() {
+        if (witness != null) {
+            witness.close();
+        }
     }
 
     private static void closeAfter(IOException failure, MemberState state) {
@@ -525,6 +561,7 @@ public final class RaftMember implements Member, AutoCloseable {
         scrub.stop();
         state.hub().close();
         node.close();
+        closeWitness();
         network.close();
         snapshots.close();
         machine.abandon();

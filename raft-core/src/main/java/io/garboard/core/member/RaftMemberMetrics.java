@@ -16,6 +16,7 @@ import io.garboard.core.service.FutureWatch;
 import io.garboard.core.service.MemberMetric;
 import io.garboard.core.service.MemberMetrics;
 import io.garboard.core.service.PrefixUse;
+import io.garboard.core.service.WitnessStatus;
 import io.garboard.core.service.WriteOutcomes;
 import io.garboard.core.service.WriteRefusal;
 import io.garboard.core.storage.BackendScrub;
@@ -26,6 +27,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 final class RaftMemberMetrics implements MemberMetrics {
@@ -39,6 +41,7 @@ final class RaftMemberMetrics implements MemberMetrics {
     private final MemberStorage memberStorage;
     private final MemberSnapshots snapshots;
     private final BackendScrub scrub;
+    private final Supplier<WitnessStatus> witness;
 
     RaftMemberMetrics(
             RaftNode node,
@@ -47,7 +50,9 @@ final class RaftMemberMetrics implements MemberMetrics {
             PeerRequestHandler peers,
             MemberStorage memberStorage,
             MemberSnapshots snapshots,
-            BackendScrub scrub) {
+            BackendScrub scrub,
+            Supplier<WitnessStatus> witness) {
+        this.witness = witness;
         this.node = node;
         this.state = state;
         this.services = services;
@@ -115,6 +120,8 @@ final class RaftMemberMetrics implements MemberMetrics {
             case LEASES_REVOKED -> leases.revoked();
             case LEASES_RENEWED -> leases.renewed();
             case LEASES_EXPIRED -> leases.expired();
+            case WITNESS_READY -> witness().state() == WitnessStatus.State.READY ? 1 : 0;
+            case WITNESS_ALONE -> witness().state() == WitnessStatus.State.ALONE ? 1 : 0;
             case WAL_STALLED -> node.hasHungFsync() ? 1 : 0;
             case APPLY_STALLED -> node.status().applyStalled() ? 1 : 0;
             case ENGINE_REBUILDING -> snapshots.isRebuilding() ? 1 : 0;
@@ -176,6 +183,11 @@ final class RaftMemberMetrics implements MemberMetrics {
     @Override
     public Map<Long, LinkError> linkErrors() {
         return services.links().errors();
+    }
+
+    @Override
+    public WitnessStatus witness() {
+        return witness.get();
     }
 
     @Override

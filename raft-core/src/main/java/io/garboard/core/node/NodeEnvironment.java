@@ -5,6 +5,7 @@ import io.garboard.core.task.MemberThreads;
 import io.garboard.core.wal.Disk;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A node's external dependencies.
@@ -14,6 +15,7 @@ import java.util.random.RandomGenerator;
  * @param random randomizes election timeouts
  * @param fsyncDurations observes each WAL fsync ({@code etcd_disk_wal_fsync_duration_seconds})
  * @param peers queried at startup if the WAL's tail is lost
+ * @param witness null if the member has none
  */
 public record NodeEnvironment(
         MemberThreads threads,
@@ -26,4 +28,5 @@ public record NodeEnvironment(
         DurationObserver fsyncDurations,
         DurationObserver writeDurations,
         FaultHandler faultHandler,
-        PeerPositions peers) {}
+        PeerPositions peers,
+        @Nullable WitnessPort witness) {}

@@ -85,6 +85,10 @@ record ProposalGroup(EntryType type, GroupId groupId, long term, long tick, int 
         return data;
     }
 
+    static byte[] decodeChange(byte[] data) {
+        return Arrays.copyOfRange(data, Math.min(HEADER_BYTES, data.length), data.length);
+    }
+
     /** Encodes one command as the data of an entry that no caller waits for. */
     static byte[] encodeCommand(byte[] command) {
         int bytes = CodedOutputStream.computeByteArraySizeNoTag(command);

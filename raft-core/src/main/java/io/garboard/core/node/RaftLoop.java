@@ -71,6 +71,7 @@ final class RaftLoop {
     private final Loop loop;
     private final WalWriter wal;
     private final Availability availability;
+    private final WitnessCalls witness;
 
     private long nextTickNanos;
     private long appliedSeen;
@@ -102,6 +103,7 @@ final class RaftLoop {
         this.transfers = new TransferRequests(config, core);
         this.wal = new WalWriter(log, core, state, environment, this::fsyncDone);
         this.availability = new Availability(config, state, core, wal);
+        this.witness = new WitnessCalls(core.witness(), environment.witness(), this::wake);
         this.snapshots = new NodeSnapshots(state, core, log, wal, environment.snapshotSender());
         this.firstElection = new FirstElection(config, state, core, environment.transport());
         this.applyProgress = new ApplyProgress(config, state, core);
@@ -243,6 +245,7 @@ final class RaftLoop {
                 || !unreachable.isEmpty()
                 || !peerExited.isEmpty()
                 || wal.hasWork()
+                || witness.hasWork()
                 || core.hasReady()
                 || newMembership() != null
                 || (core.hasCommitted() && hasRoom());
@@ -265,6 +268,7 @@ final class RaftLoop {
         }
         drain(unreachable, core::reportUnreachable);
         drain(peerExited, core::reportPeerExited);
+        witness.step();
         transfers.begin();
         reads.begin();
         proposer.propose();

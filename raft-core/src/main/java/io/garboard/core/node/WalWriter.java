@@ -198,6 +198,7 @@ final class WalWriter {
         }
         core.persisted(index, log.term(index));
         core.persistedCommit(log.hardState().commitIndex());
+        core.witness().persistedTerm(log.hardState().term());
         send(batch.messages);
     }
 

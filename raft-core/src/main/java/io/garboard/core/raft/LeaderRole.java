@@ -57,7 +57,7 @@ final class LeaderRole extends Role {
     /** Appends an empty entry, without which entries of earlier terms cannot commit (Raft paper, section 5.4.2). */
     void begin() {
         commitIndexAtTick = core.log().commitIndex();
-        openingIndex = append(EntryType.NORMAL, NO_COMMANDS);
+        openingIndex = appendEmpty();
     }
 
     @Override
@@ -83,8 +83,8 @@ final class LeaderRole extends Role {
             replication.forgetActivity();
         }
         replication.tick();
-        quorumSilent = !replication.hasHeardQuorum(DOUBT_TICKS);
-        if (!replication.hasHeardQuorum(electionTicks)) {
+        quorumSilent = !core.witness().isAlone() && !replication.hasHeardQuorum(DOUBT_TICKS);
+        if (!replication.hasHeardQuorum(electionTicks) && !core.witness().keepsLeader()) {
             // Ask a silent follower to campaign. If it still hears this member, it would wait another election timeout.
             resign(replication.mostAdvancedSilentVoter(electionTicks), LeadershipMove.QUORUM_LOST);
             return;
@@ -136,6 +136,7 @@ final class LeaderRole extends Role {
 
     /** Called when this member stops leading. Reports the reason for a pending leadership transfer. */
     void deposed() {
+        core.witness().deposed();
         if (transfer.isUnderWay()) {
             core.recordLeadershipMove(transfer.reason());
         }
@@ -182,6 +183,10 @@ final class LeaderRole extends Role {
         return core.log().appliedIndex() >= commitIndexAtTick;
     }
 
+    long appendEmpty() {
+        return append(EntryType.NORMAL, NO_COMMANDS);
+    }
+
     private long append(EntryType type, byte[] data) {
         long index = core.log().lastIndex() + 1;
         core.log().append(new Entry(index, core.term(), type, data));
@@ -207,7 +212,7 @@ final class LeaderRole extends Role {
     /** Commits up to the highest entry that a majority has, if it is of this term (Raft paper, section 5.4.2). */
     void commit() {
         RaftLog log = core.log();
-        long index = quorumMatch();
+        long index = Math.max(quorumMatch(), core.witness().aloneIndex());
         if (index <= log.commitIndex() || log.term(index) != core.term()) {
             return;
         }
@@ -228,6 +233,13 @@ final class LeaderRole extends Role {
         return matches.length == 0
                 ? 0
                 : matches[matches.length - core.membership().quorum()];
+    }
+
+    /** Does what has waited for the {@link Witness}. */
+    void quorumChanged() {
+        commit();
+        reads.completeConfirmed();
+        transfer.completeIfCaughtUp();
     }
 
     void membershipChanged() {
@@ -346,7 +358,7 @@ final class LeaderRole extends Role {
         reads.add(request.from(), request.context(), hasCommittedInTerm());
     }
 
-    private boolean hasCommittedInTerm() {
+    boolean hasCommittedInTerm() {
         return core.log().commitIndex() >= openingIndex;
     }
 
@@ -365,7 +377,7 @@ final class LeaderRole extends Role {
     boolean transferLeadership(long toMemberId, LeadershipMove reason) {
         if (reason == LeadershipMove.SLOW_DISK && mayPropose(EntryType.NORMAL)) {
             // Test the followers' disks with an empty entry: they may have stalled since the last one.
-            append(EntryType.NORMAL, NO_COMMANDS);
+            appendEmpty();
         }
         return transfer.begin(toMemberId, reason);
     }

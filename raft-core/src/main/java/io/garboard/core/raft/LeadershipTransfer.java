@@ -73,6 +73,7 @@ final class LeadershipTransfer {
         Progress progress = successorId == 0 ? null : replication.progress(successorId);
         if (progress != null
                 && progress.match() == core.log().lastIndex()
+                && !core.witness().delaysTransfer()
                 && (reason != LeadershipMove.SLOW_DISK || replication.hasQuorumOfWorkingDisks())) {
             core.send(new TimeoutNow(core.id(), successorId, core.term()));
         }

@@ -31,6 +31,8 @@ public final class RaftCore {
     private final Ready.Builder ready;
     private final SnapshotInstallation installation = new SnapshotInstallation(this);
 
+    private final Witness witness;
+
     private Membership membership;
     private boolean receivingSnapshot;
     private boolean avoidsLeading;
@@ -65,6 +67,7 @@ public final class RaftCore {
         this.membership = membership;
         this.missing = hardState.missing();
         this.ready = new Ready.Builder(hardState);
+        this.witness = new Witness(this);
         this.termState = new TermState(this, hardState);
     }
 
@@ -76,6 +79,7 @@ public final class RaftCore {
         if (!campaignIfAlone()) {
             termState.role().tick();
         }
+        witness.tick();
     }
 
     public void step(Message message) {
@@ -84,6 +88,7 @@ public final class RaftCore {
             installation.offer(snapshot);
         } else if (termState.admit(message)) {
             deliver(message);
+            witness.heardFrom(message.from());
         }
     }
 
@@ -187,6 +192,7 @@ public final class RaftCore {
      * may campaign, a pre-vote starts immediately. It succeeds only if a majority has lost the leader too.
      */
     public void reportPeerExited(long memberId) {
+        witness.peerExited(memberId);
         if (role() != RoleKind.FOLLOWER || leaderId() != memberId) {
             return;
         }
@@ -202,6 +208,15 @@ public final class RaftCore {
         walStalled = on;
     }
 
+    boolean isWalStalled() {
+        return walStalled;
+    }
+
+    /** Returns the part that lets one of two voters go on alone. It does nothing until it is enabled. */
+    public Witness witness() {
+        return witness;
+    }
+
     /** Reports whether a snapshot that {@link Ready#needSnapshot} requested was delivered to the follower. */
     public void snapshotSent(long memberId, boolean delivered) {
         if (termState.role() instanceof LeaderRole leader) {
@@ -214,6 +229,7 @@ public final class RaftCore {
         SnapshotInstall snapshot = installation.end();
         log.restartAfter(snapshot.index());
         membership = snapshot.membership();
+        witness.votersChanged();
         termState.role().snapshotInstalled();
     }
 
@@ -271,6 +287,9 @@ public final class RaftCore {
 
     /** Switches to a membership that the state machine has just applied. */
     public void changeMembership(Membership changed) {
+        if (!changed.voters().equals(membership.voters())) {
+            witness.votersChanged();
+        }
         membership = changed;
         if (termState.role() instanceof LeaderRole leader) {
             leader.membershipChanged();
@@ -443,7 +462,11 @@ public final class RaftCore {
     boolean isElectable() {
         boolean knowsVoters =
                 lacksEntries() ? !isSoleVoter() && !log.hasUnappliedConfig() : !log.hasCommittedUnappliedConfig();
-        return membership.isVoter(id()) && !installation.isUnderWay() && !walStalled && knowsVoters;
+        return membership.isVoter(id())
+                && !installation.isUnderWay()
+                && !walStalled
+                && knowsVoters
+                && !witness.barsCampaign();
     }
 
     /**

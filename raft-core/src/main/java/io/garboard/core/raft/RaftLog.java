@@ -34,6 +34,8 @@ final class RaftLog {
     /** The indexes of the configuration entries above {@link #appliedIndex}. */
     private final ArrayDeque<Long> unappliedConfigs = new ArrayDeque<>();
 
+    private long appliedConfigIndex;
+
     RaftLog(LogReader stable, long commitIndex, long appliedIndex) {
         check(appliedIndex >= stable.firstIndex() - 1, "the log starts after applied entry " + appliedIndex);
         check(appliedIndex <= stable.lastIndex(), "the log ends before applied entry " + appliedIndex);
@@ -211,6 +213,7 @@ final class RaftLog {
         commitIndex = index;
         applyingIndex = index;
         appliedIndex = index;
+        appliedConfigIndex = index;
         unappliedConfigs.clear();
     }
 
@@ -222,8 +225,13 @@ final class RaftLog {
         check(index <= applyingIndex, "entry {} was applied before it was given out", index);
         appliedIndex = Math.max(appliedIndex, index);
         while (!unappliedConfigs.isEmpty() && unappliedConfigs.getFirst() <= appliedIndex) {
-            unappliedConfigs.removeFirst();
+            appliedConfigIndex = unappliedConfigs.removeFirst();
         }
+    }
+
+    /** Returns the index of the last membership change or snapshot that was applied since the start; 0 if none was. */
+    long appliedConfigIndex() {
+        return appliedConfigIndex;
     }
 
     boolean hasUnappliedConfig() {

@@ -100,7 +100,11 @@ final class ReadIndexRequests {
         Membership membership = core.membership();
         long upTo = 0;
         for (Round round : rounds) {
-            if (membership.voters().stream().filter(round.confirmedBy::contains).count() >= membership.quorum()) {
+            if (core.witness().confirmsReads()
+                    || membership.voters().stream()
+                                    .filter(round.confirmedBy::contains)
+                                    .count()
+                            >= membership.quorum()) {
                 upTo = round.id;
             }
         }

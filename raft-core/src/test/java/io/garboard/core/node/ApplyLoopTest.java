@@ -41,7 +41,8 @@ class ApplyLoopTest {
                     (reason, cause) -> {
                         throw new AssertionError(reason, cause);
                     },
-                    PeerPositions.NONE),
+                    PeerPositions.NONE,
+                    null),
             state,
             new TextState(TextState.Snapshot.EMPTY),
             () -> {});

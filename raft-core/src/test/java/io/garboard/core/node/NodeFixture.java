@@ -60,7 +60,8 @@ final class NodeFixture {
                 DurationObserver.NONE,
                 DurationObserver.NONE,
                 (reason, cause) -> fault.complete(reason),
-                PeerPositions.NONE);
+                PeerPositions.NONE,
+                null);
     }
 
     static TextProposal propose(Node node, String text) {

@@ -73,7 +73,8 @@ class RaftNodesTest {
                 DurationObserver.NONE,
                 DurationObserver.NONE,
                 (reason, cause) -> fault.complete(reason),
-                PeerPositions.NONE);
+                PeerPositions.NONE,
+                null);
         states.put(id, state);
         nodes.put(
                 id,

@@ -48,7 +48,8 @@ final class ScriptedNode {
                 (reason, cause) -> {
                     throw new AssertionError(reason, cause);
                 },
-                PeerPositions.NONE);
+                PeerPositions.NONE,
+                null);
         NodeConfig config =
                 NodeConfig.of(IDENTITY.clusterId(), IDENTITY.memberId()).withTimes(100, 1000);
         driver = NodeDriver.open(config, environment, NodeFixture.DIRECTORY, OPTIONS, state, FOUNDING);

@@ -31,6 +31,8 @@ final class CoreDriver {
     /** Nothing becomes durable any more. */
     boolean fsyncHangs;
 
+    private @Nullable CoreWitness witness;
+
     private final Membership initialMembership;
     private Membership membership;
     private RaftCore core;
@@ -52,6 +54,18 @@ final class CoreDriver {
 
     private RaftCore newCore() {
         return new RaftCore(config, random.split(), log, log.hardState(), membership, applied.size());
+    }
+
+    void use(CoreWitness store) {
+        witness = store;
+        core.witness().enable(change -> !decode(change.data()).isVoter(id()));
+    }
+
+    /** Names the applied membership. */
+    String series() {
+        return Long.toString(applied.stream()
+                .filter(entry -> entry.type() == EntryType.CONFIG)
+                .count());
     }
 
     RaftCore core() {
@@ -156,6 +170,9 @@ final class CoreDriver {
         }
         membership = membershipOfApplied();
         core = newCore();
+        if (witness != null) {
+            use(witness);
+        }
     }
 
     private Membership membershipOfApplied() {
@@ -173,6 +190,14 @@ final class CoreDriver {
 
     /** Does what the core says, until it says nothing more. */
     void pump() {
+        drain();
+        Witness.Request request = core.witness().takeRequest();
+        if (request != null) {
+            Objects.requireNonNull(witness).take(this, request);
+        }
+    }
+
+    private void drain() {
         while (core.hasReady() || core.hasCommitted()) {
             Ready ready = core.ready(Long.MAX_VALUE);
             ready.messages().forEach(network);
@@ -186,6 +211,7 @@ final class CoreDriver {
                 core.persisted(last.index(), last.term());
             }
             if (!fsyncHangs) {
+                core.witness().persistedTerm(log.hardState().term());
                 ready.messagesAfterPersist().forEach(network);
             }
             needSnapshot.addAll(ready.needSnapshot());

@@ -37,6 +37,7 @@ final class CoreSimulation {
     /** For each read: what had been committed anywhere when it was asked for. */
     private final Map<Long, Long> readFloor = new HashMap<>();
 
+    private int storeSlowness = 1;
     private long lastContext;
     int readsAnswered;
     int changesApplied;
@@ -45,10 +46,17 @@ final class CoreSimulation {
         return members.values().stream().mapToInt(member -> member.installs).sum();
     }
 
+    /** Null unless the cluster begins with two voters and a witness. */
+    final @Nullable CoreWitness witness;
+
     CoreSimulation(long seed) {
+        this(seed, false);
+    }
+
+    CoreSimulation(long seed, boolean hasWitness) {
         this.random = new SplittableRandom(seed);
         boolean preVote = random.nextInt(4) != 0;
-        int voters = random.nextBoolean() ? 3 : 5;
+        int voters = hasWitness ? 2 : random.nextBoolean() ? 3 : 5;
         List<Long> initial = new ArrayList<>();
         for (long id = 1; id <= voters; id++) {
             initial.add(id);
@@ -57,6 +65,11 @@ final class CoreSimulation {
             Membership membership = id <= voters ? new Membership(initial, List.of()) : Membership.EMPTY;
             RaftConfig config = new RaftConfig(id, 4, preVote, 64, 4, 200);
             members.put(id, new CoreDriver(config, membership, new MemoryLog(), random.split(), this::post));
+        }
+        witness = hasWitness ? new CoreWitness(random.split()) : null;
+        if (witness != null) {
+            witness.isFaulty = true;
+            members.values().forEach(member -> member.use(witness));
         }
     }
 
@@ -115,6 +128,69 @@ final class CoreSimulation {
             network.remove(random.nextInt(network.size()));
         }
         check();
+    }
+
+    /** A step among three members, with frequent cuts, and a store whose speed varies. Keeps to about two voters. */
+    void stepWithWitness() {
+        CoreDriver member = member(1 + random.nextInt(3));
+        int dice = random.nextInt(1000);
+        if (dice < 420) {
+            deliverAny();
+        } else if (dice < 720) {
+            member.tick();
+        } else if (dice < 870) {
+            if (random.nextInt(storeSlowness) == 0) {
+                witness.step();
+            }
+        } else if (dice < 900) {
+            member.propose("p" + random.nextInt(1000));
+        } else if (dice < 930) {
+            read(member);
+        } else if (dice < 935) {
+            crash(member);
+        } else if (dice < 955) {
+            cutOrMend();
+        } else if (dice < 960) {
+            member.transferLeadership(1 + random.nextInt(3));
+        } else if (dice < 963) {
+            changePair(member);
+        } else if (dice < 966) {
+            member.compact(random.nextInt(member.applied.size() + 1));
+        } else if (dice < 971) {
+            member.core().reportPeerExited(1 + random.nextInt(3));
+            member.pump();
+        } else if (dice < 976) {
+            storeSlowness = 1 << random.nextInt(5);
+        } else {
+            members.keySet().forEach(id -> moveSnapshots());
+        }
+        check();
+    }
+
+    private void cutOrMend() {
+        cutLinks.clear();
+        long lonely = 1 + random.nextInt(3);
+        int ways = random.nextBoolean() ? 0 : 1 + random.nextInt(5);
+        for (long other = 1; other <= 3 && ways > 0; other++) {
+            if (ways != 1) {
+                cutLinks.add(List.of(lonely, other));
+            }
+            if (ways != 2) {
+                cutLinks.add(List.of(other, lonely));
+            }
+        }
+    }
+
+    private void changePair(CoreDriver member) {
+        List<Long> voters = new ArrayList<>(member.core().membership().voters());
+        List<Long> others = new ArrayList<>(List.of(1L, 2L, 3L));
+        others.removeAll(voters);
+        if (voters.size() == 3 || (voters.size() == 2 && random.nextInt(4) == 0)) {
+            others.add(voters.remove(random.nextInt(voters.size())));
+        } else if (random.nextBoolean()) {
+            voters.add(others.remove(0));
+        }
+        member.proposeConfig(new Membership(voters, others));
     }
 
     /** Changes the membership, then has the leader replaced without its knowledge, while all members read. */
@@ -398,6 +474,10 @@ final class CoreSimulation {
         }
         for (int i = 0; i < IDS; i++) {
             moveSnapshots();
+        }
+        if (witness != null) {
+            witness.isFaulty = false;
+            witness.settle();
         }
         check();
     }

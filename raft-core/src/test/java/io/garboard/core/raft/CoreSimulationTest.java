@@ -10,6 +10,8 @@ class CoreSimulationTest {
     private static final int STEPS = 4000;
     private static final int STALE_LEADER_SEEDS = Integer.getInteger("seeds", 30);
     private static final int REPLACEMENTS = 60;
+    private static final int WITNESS_SEEDS = Integer.getInteger("seeds", 200);
+    private static final int WITNESS_STEPS = 10_000;
 
     @Test
     void safetyAndLivenessHoldForManySeeds() {
@@ -57,6 +59,29 @@ class CoreSimulationTest {
                 throw failure(seed, e);
             }
         }
+    }
+
+    @Test
+    void aWitnessLosesNoEntryAndLetsNoReadBeStale() {
+        Long only = Long.getLong("seed");
+        long claims = 0;
+        long releases = 0;
+        for (long seed = only == null ? 1 : only; seed <= (only == null ? WITNESS_SEEDS : only); seed++) {
+            try {
+                CoreSimulation simulation = new CoreSimulation(seed, true);
+                for (int i = 0; i < WITNESS_STEPS; i++) {
+                    simulation.stepWithWitness();
+                }
+                simulation.checkLogs();
+                simulation.checkLiveness();
+                claims += simulation.witness.claims;
+                releases += simulation.witness.releases;
+            } catch (RuntimeException | AssertionError e) {
+                throw failure(seed, e);
+            }
+        }
+        System.out.println("core simulation: " + claims + " claims, " + releases + " releases");
+        assertThat(Math.min(claims, releases)).isPositive();
     }
 
     private static AssertionError failure(long seed, Throwable cause) {

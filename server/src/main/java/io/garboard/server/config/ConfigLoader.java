@@ -163,6 +163,9 @@ public final class ConfigLoader {
         }
         FeatureGates gates = FeatureGates.parse(String.join(",", flags.strings("feature-gates")));
         Path dataDir = dataDir(flags);
+        if (flags.bool("witness") && (flags.declinesBackups() || flags.path("backup-config") == null)) {
+            throw new ConfigException("--witness needs --backup-config, which names the store");
+        }
         try {
             CoreFlags core = new CoreFlags(flags, gates, warnings);
             ProxyFlags proxy = new ProxyFlags(flags, parsed.shownArguments(), dataDir, warnings);
@@ -181,6 +184,7 @@ public final class ConfigLoader {
                     flags.path("encryption-config"),
                     flags.declinesBackups() ? null : flags.path("backup-config"),
                     flags.declinesBackups(),
+                    flags.bool("witness"),
                     LoggingConfig.of(flags),
                     warnings);
         } catch (IllegalArgumentException e) {

@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param encryptionConfig the file that says what is encrypted and how; null for none
  * @param backupConfig the file that says where backups are kept; null for none
  * @param declinesBackups whether {@code --backup-config=none} says that the operator wants no backups
+ * @param witness whether the backup store decides which of two voters may go on alone
  * @param warnings messages to log, such as about flags without effect and unknown variables
  */
 public record ServerConfig(
@@ -35,6 +36,7 @@ public record ServerConfig(
         @Nullable Path encryptionConfig,
         @Nullable Path backupConfig,
         boolean declinesBackups,
+        boolean witness,
         LoggingConfig logging,
         List<String> warnings) {
 

@@ -55,7 +55,7 @@ public final class ServerFlags {
             "console-token-file",
             "client-cert-allowed-cn");
 
-    private static final Set<String> NOT_FOR_PROXY = Set.of("backend", "backend-option", "backup-config");
+    private static final Set<String> NOT_FOR_PROXY = Set.of("backend", "backend-option", "backup-config", "witness");
 
     private static final Set<String> FOR_PROXY = Set.of(
             "config-file",
@@ -193,6 +193,11 @@ public final class ServerFlags {
                 STRING,
                 "",
                 "YAML file that enables automatic backups: store, schedule and retention. The value none confirms that backups have ended on purpose.");
+        flag(
+                "witness",
+                BOOL,
+                "false",
+                "With two voters, let the backup store decide which may go on alone when it loses the other. Needs --backup-config.");
         flag(
                 "allow-open-ports",
                 BOOL,

@@ -12,6 +12,7 @@ import io.garboard.core.member.RaftMember;
 import io.garboard.core.service.MetricNames;
 import io.garboard.core.task.MemberThreads;
 import io.garboard.core.task.Poller;
+import io.garboard.core.witness.WitnessStore;
 import io.garboard.health.Check;
 import io.garboard.health.Problem;
 import io.garboard.lifecycle.health.BackupStoreCheck;
@@ -30,11 +31,14 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -46,6 +50,9 @@ import org.slf4j.LoggerFactory;
 final class BackupWiring implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(BackupWiring.class);
+
+    /** The options that say where a store is. Others, such as the files with credentials, may differ among members. */
+    private static final List<String> LOCATION_OPTIONS = List.of("endpoint", "bucket", "prefix", "path");
 
     private final @Nullable BackupConfig backup;
     private final @Nullable BackupStore store;
@@ -99,6 +106,19 @@ final class BackupWiring implements AutoCloseable {
     @Nullable
     BackupConfig config() {
         return backup;
+    }
+
+    /** Returns the store as a witness, or null if backups are not configured. */
+    @Nullable
+    WitnessStore witness() {
+        if (backup == null || store == null) {
+            return null;
+        }
+        Map<String, String> options = backup.options();
+        String location = LOCATION_OPTIONS.stream()
+                .map(name -> options.getOrDefault(name, ""))
+                .collect(Collectors.joining("\n", backup.store() + "\n", ""));
+        return new WitnessStore(store, location);
     }
 
     /** Returns the interval between incremental backups, or zero if backups are not configured. */

@@ -23,9 +23,11 @@ final class ComparedSettings {
 
     private ComparedSettings() {}
 
-    static List<Fact> of(long quotaBytes, @Nullable EncryptionConfig encryption, @Nullable BackupConfig backup) {
+    static List<Fact> of(
+            long quotaBytes, boolean witness, @Nullable EncryptionConfig encryption, @Nullable BackupConfig backup) {
         List<Fact> all = new ArrayList<>();
         all.add(setting("--quota-backend-bytes", quotaBytes));
+        all.add(setting("--witness", witness));
         all.add(setting(
                 "key service",
                 encryption == null ? "none" : encryption.keyService().provider()));

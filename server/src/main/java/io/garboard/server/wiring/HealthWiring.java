@@ -173,13 +173,14 @@ final class HealthWiring implements AutoCloseable {
             add(new EndedBackupsCheck(backup::hadBackupsAtStart, peers::reports));
         }
         add(new DriftCheck(peers::reportsByName));
-        List<Fact> settings =
-                ComparedSettings.of(member.metrics().value(MemberMetric.QUOTA_BYTES), encryption, backup.config());
+        List<Fact> settings = ComparedSettings.of(
+                member.metrics().value(MemberMetric.QUOTA_BYTES), config.witness(), encryption, backup.config());
         add(found -> backup.check(
                 config.selfManaged() != null, () -> backups.writer().getBackupFull(), found));
         activity(() -> member.hasLeader() ? "catching up with the leader" : "");
         publish = () -> member.publishHealth(backups.own()
                 .setBackupFull(backup.savedFull())
+                .setWitnessReady(member.metrics().value(MemberMetric.WITNESS_READY) == 1)
                 .setLacksBackup(backup.lacksBackup())
                 .addAllFindings(problems.findings())
                 .addAllSettings(settings)

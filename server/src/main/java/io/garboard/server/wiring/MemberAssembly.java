@@ -117,7 +117,8 @@ public final class MemberAssembly implements ServerAssembly {
         SelfManagedFlags flags = config.selfManaged();
         StoreBackups backups = starter.host().backups(backup);
         SelfManagement managed = flags == null ? null : new SelfManagement(starter, flags, backups, removal);
-        MemberStarter.Started started = starter.start(managed, backups, removal);
+        MemberStarter.Started started =
+                starter.start(managed, backups, config.witness() ? backup.witness() : null, removal);
         RaftMember member = started.member();
         MetricsRegistry metrics = started.metrics();
         ProxyServer proxy = null;

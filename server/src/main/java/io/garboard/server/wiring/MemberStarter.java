@@ -11,6 +11,7 @@ import io.garboard.core.member.state.RemovalListener;
 import io.garboard.core.node.FaultHandler;
 import io.garboard.core.peer.wire.ManagedStatus;
 import io.garboard.core.service.MemberSoftware;
+import io.garboard.core.witness.WitnessStore;
 import io.garboard.lifecycle.restore.StoreBackups;
 import io.garboard.lifecycle.selfmanaged.Waiting;
 import io.garboard.lifecycle.startup.Bootstrap;
@@ -50,7 +51,11 @@ record MemberStarter(
     record Started(RaftMember member, MetricsRegistry metrics, StateMachineStorageProvider backend, Need next) {}
 
     /** Meets the lifecycle's needs until the member runs. {@code managed} is null without {@code --self-managed}. */
-    Started start(@Nullable SelfManagement managed, StoreBackups backups, RemovalListener removal)
+    Started start(
+            @Nullable SelfManagement managed,
+            StoreBackups backups,
+            @Nullable WitnessStore witness,
+            RemovalListener removal)
             throws StartException, InterruptedException {
         try {
             Need need = host.start(managed == null ? ClusterBootstrap.plainMode(config, backups) : managed.mode());
@@ -62,8 +67,8 @@ record MemberStarter(
                             managed,
                             backups,
                             managed == null
-                                    ? start(open.plan(), () -> null, removal)
-                                    : start(open.plan(), managed::status, managed::removed));
+                                    ? start(open.plan(), () -> null, witness, removal)
+                                    : start(open.plan(), managed::status, witness, managed::removed));
                 } catch (StartException e) {
                     need = open.failed().with(e);
                     if (need instanceof Need.End) {
@@ -136,7 +141,11 @@ record MemberStarter(
         return new StartException(ErrorText.of(cause), cause, exitCode);
     }
 
-    private Started start(Startup.Plan plan, Supplier<@Nullable ManagedStatus> status, RemovalListener removal)
+    private Started start(
+            Startup.Plan plan,
+            Supplier<@Nullable ManagedStatus> status,
+            @Nullable WitnessStore witness,
+            RemovalListener removal)
             throws StartException, InterruptedException {
         // Open the storage first: it does not need Armeria, which is still loading in the background.
         MemberStorage storage = openStorage(plan);
@@ -176,7 +185,10 @@ record MemberStarter(
             // The member takes ownership of the storage, and closes it if the start fails.
             RaftMember member = RaftMember.start(
                     memberConfig,
-                    MemberEnvironment.system().with(network, removal).withSoftware(software),
+                    MemberEnvironment.system()
+                            .with(network, removal)
+                            .withSoftware(software)
+                            .withWitness(witness),
                     storage,
                     config.core().compaction(),
                     new MemberObservers(

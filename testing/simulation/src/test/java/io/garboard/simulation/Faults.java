@@ -53,6 +53,10 @@ final class Faults {
             often(2, this::rotBackend);
             often(1, this::refuseBatches);
         }
+        if (simulation.witness != null) {
+            often(6, () -> simulation.witness.breakFor(2 * span()));
+            often(3, this::stayAway);
+        }
         often(3, this::slowDisk);
         often(2, this::pause);
         often(1, this::purgeWal);
@@ -102,6 +106,19 @@ final class Faults {
         if (member.life != null) {
             simulation.died(member, machine, machine ? "the machine stops" : "the process is killed");
         }
+    }
+
+    /** Long enough for the other of two voters to go on alone. */
+    private void stayAway() {
+        SimulatedMember member = any();
+        member.off = true;
+        crash(member, random.nextBoolean());
+        simulation.schedule.after(SECOND + span(), () -> {
+            if (simulation.faultsGoOn()) {
+                member.off = false;
+                simulation.start(member);
+            }
+        });
     }
 
     private void crashInTheMiddle() {
@@ -381,6 +398,9 @@ final class Faults {
 
     /** Everything works again. */
     void end() {
+        if (simulation.witness != null) {
+            simulation.witness.mend();
+        }
         simulation.network.mend();
         simulation.mendNetworkQuality();
         for (long id : simulation.memberIds()) {

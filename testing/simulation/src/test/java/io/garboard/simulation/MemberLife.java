@@ -92,7 +92,8 @@ final class MemberLife implements SimulatedThreads.Planner {
                 life.peers,
                 reason -> life.removed = true,
                 simulation.upgrade.commands(member.id));
-        RaftMember local = life.start(environment);
+        RaftMember local = life.start(
+                environment.withWitness(simulation.witness == null ? null : simulation.witness.storeOf(member.id)));
         life.local = local;
         life.stateWatch = new StateWatch(life.name, local, simulation);
         life.afterStart();
@@ -150,7 +151,7 @@ final class MemberLife implements SimulatedThreads.Planner {
             throws IOException {
         NodeDriver opened = NodeDriver.open(
                 config,
-                environment,
+                environment.witness() == null ? environment : withSlowWitness(environment),
                 directory,
                 options,
                 new WatchedState(
@@ -158,6 +159,22 @@ final class MemberLife implements SimulatedThreads.Planner {
                 founding);
         node = opened;
         return opened.node();
+    }
+
+    private NodeEnvironment withSlowWitness(NodeEnvironment given) {
+        return new NodeEnvironment(
+                given.threads(),
+                given.disk(),
+                given.clock(),
+                given.random(),
+                given.transport(),
+                given.snapshotSender(),
+                given.leadershipListener(),
+                given.fsyncDurations(),
+                given.writeDurations(),
+                given.faultHandler(),
+                given.peers(),
+                simulation.witness.delaying(given.witness(), this));
     }
 
     /** The end of the longest log of the others; unbounded while one of them is down. */
@@ -273,6 +290,10 @@ final class MemberLife implements SimulatedThreads.Planner {
                 // That time has passed, and not on the raft loop.
                 member.disk.takeSpentNanos();
             });
+            return;
+        }
+        if (what.equals("witness")) {
+            plan(simulation.schedule.nowNanos() + simulation.witness.drawDelayNanos(), what, task);
             return;
         }
         // An engine is not built at once: others go on meanwhile, and so does what comes in.

@@ -76,7 +76,8 @@ final class Rollbacks {
         RaftPosition promised = life.node().node().position();
         List<Long> voters = simulation.voters();
         simulation.died(member, true, "the machine stops, to be rolled back");
-        if (kind == 0) {
+        // A witness trusts that a member that may go on alone has kept its WAL.
+        if (kind == 0 || (simulation.witness != null && !(kind == 1 && isBackendAhead))) {
             restoreData(member, copy);
             ofBackends++;
         } else if (kind == 1 && isBackendAhead) {

@@ -1,10 +1,10 @@
 package io.garboard.simulation;
 
 import ch.qos.logback.classic.Level;
-import java.io.PrintStream;
 import java.util.List;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongFunction;
 import java.util.stream.IntStream;
 import org.slf4j.LoggerFactory;
 
@@ -23,6 +23,10 @@ final class Seeds {
      * @param runNanos how long faults go on in each; 0: as the seed has it
      */
     static List<String> run(long first, int count, long runNanos, int threads, boolean traced, Tally tally) {
+        return run(first, count, threads, tally, seed -> new Simulation(seed, runNanos, traced ? System.out : null));
+    }
+
+    static List<String> run(long first, int count, int threads, Tally tally, LongFunction<Simulation> ofSeed) {
         quiet();
         AtomicLong next = new AtomicLong(first);
         AtomicLong finished = new AtomicLong();
@@ -33,7 +37,7 @@ final class Seeds {
                             for (long seed = next.getAndIncrement();
                                     seed < first + count;
                                     seed = next.getAndIncrement()) {
-                                String failure = run(seed, runNanos, traced ? System.out : null, tally);
+                                String failure = run(ofSeed.apply(seed), tally);
                                 if (!failure.isEmpty()) {
                                     failures.put(seed, failure);
                                 }
@@ -61,14 +65,13 @@ final class Seeds {
         ((ch.qos.logback.classic.Logger) LoggerFactory.getLogger("io.garboard")).setLevel(Level.OFF);
     }
 
-    private static String run(
-            long seed, long runNanos, @org.jspecify.annotations.Nullable PrintStream out, Tally tally) {
-        Simulation simulation = new Simulation(seed, runNanos, out);
+    private static String run(Simulation simulation, Tally tally) {
         try {
             simulation.run();
             tally.add(simulation);
             if (Boolean.getBoolean("summary")) {
-                System.out.println("seed " + seed + " " + simulation.setting.voters() + " " + simulation.summary());
+                System.out.println(
+                        "seed " + simulation.seed + " " + simulation.setting.voters() + " " + simulation.summary());
             }
             return "";
         } catch (RuntimeException | Error e) {
@@ -82,7 +85,12 @@ final class Seeds {
         java.io.StringWriter stack = new java.io.StringWriter();
         failure.printStackTrace(new java.io.PrintWriter(stack));
         text.append(stack);
-        text.append("replay with: bin/simulate --seed ").append(simulation.seed).append(" --seeds 1 --trace\n");
+        text.append(
+                        simulation.witness == null
+                                ? "replay with: bin/simulate --seed "
+                                : "replay with: bin/simulate --witness --seed ")
+                .append(simulation.seed)
+                .append(" --seeds 1 --trace\n");
         return text.toString();
     }
 }

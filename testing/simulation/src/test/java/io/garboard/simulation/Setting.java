@@ -50,6 +50,23 @@ record Setting(
                 faultPauseNanos);
     }
 
+    /** The same with two voters, and with time for them to lose and find each other. */
+    Setting ofPair() {
+        return new Setting(
+                2,
+                clockSkew,
+                clockJumps,
+                diskFaults,
+                crashes,
+                networkFaults,
+                membershipChanges && !lastingFault,
+                lostDisks,
+                lastingFault || voters == 5,
+                quorumLost,
+                nanos * 8 / 5,
+                faultPauseNanos);
+    }
+
     static Setting draw(SplittableRandom random) {
         int kind = random.nextInt(20);
         int voters = kind < 2 ? 1 : kind < 14 ? 3 : 5;

@@ -55,6 +55,7 @@ final class Simulation {
     final SimulatedNetwork network;
     final SimulatedTransfers transfers;
     final MemberSettings memberSettings;
+    final @Nullable SimulatedWitness witness;
 
     private final Map<Long, SimulatedMember> members = new TreeMap<>();
     private final List<WatchClient> watchers = new ArrayList<>();
@@ -82,8 +83,18 @@ final class Simulation {
         this(seed, drawn -> runNanos == 0 ? drawn : drawn.lasting(runNanos), out);
     }
 
+    /** A run that begins with two voters, whose members have a witness. */
+    static Simulation withWitness(long seed, long runNanos, @Nullable PrintStream out) {
+        return new Simulation(
+                seed, drawn -> runNanos == 0 ? drawn.ofPair() : drawn.ofPair().lasting(runNanos), true, out);
+    }
+
     /** @param adjust changes or replaces the setting that the seed draws */
     Simulation(long seed, UnaryOperator<Setting> adjust, @Nullable PrintStream out) {
+        this(seed, adjust, false, out);
+    }
+
+    private Simulation(long seed, UnaryOperator<Setting> adjust, boolean hasWitness, @Nullable PrintStream out) {
         this.seed = seed;
         this.random = new SplittableRandom(seed);
         this.setting = adjust.apply(Setting.draw(random.split()));
@@ -94,6 +105,7 @@ final class Simulation {
         for (long id = 1; id <= setting.voters(); id++) {
             addMachine(id);
         }
+        this.witness = hasWitness ? new SimulatedWitness(this, random.split()) : null;
         this.operator = new Operator(this, random.split());
         this.rollbacks = new Rollbacks(this, random.split());
         this.faults = new Faults(this, random.split());
@@ -179,6 +191,10 @@ final class Simulation {
         trace.add(0, "seed", seed + " " + setting);
         mendNetworkQuality();
         members.values().forEach(this::start);
+        if (witness != null && seed % 8 != 0) {
+            require(runUntil(() -> lostDisks > 0 || witness.isRedundant(), QUIET_WITHIN), "the witness is never ready");
+        }
+        long beganNanos = schedule.nowNanos();
         for (int i = 0; i < CLIENTS; i++) {
             new KvClient(i, this, random.split(), false).start();
         }
@@ -199,7 +215,7 @@ final class Simulation {
         faults.start();
         operator.start();
         upgrade.start();
-        runUntil(setting.nanos());
+        runUntil(beganNanos + setting.nanos());
         lastingFault.run();
         endFaults();
         if (!awaitQuiet()) {
@@ -237,23 +253,32 @@ final class Simulation {
         memberSettings.forceNewCluster(survivor.id);
         start(survivor);
         long revision = truth.lastRevision();
+        boolean written = takesAWrite(survivor.id, 20);
+        MemberLife life = survivor.life;
+        require(
+                written && life != null && life.revision() > revision,
+                survivor.name() + " does not go on alone from revision " + revision + ": "
+                        + (life == null ? "it does not run" : life.node().node().status()));
+        quorumsLost++;
+        if (witness != null) {
+            witness.bringBackForcedOut(survivor.id);
+        }
+    }
+
+    /** Tries a put once a second, and returns whether one has succeeded. */
+    boolean takesAWrite(long memberId, int attempts) {
         boolean[] written = new boolean[1];
-        for (int i = 0; i < 20 && !written[0]; i++) {
+        for (int i = 0; i < attempts && !written[0]; i++) {
             Responses.<PutResponse>ask(
                     this,
-                    survivor.id,
+                    memberId,
                     SECOND,
                     (life, callback) -> life.local().kv().put(INTERNAL, LAST_PUT, callback),
                     new Responses.Outcome<>((response, error) -> written[0] |= response != null, () -> {}),
                     () -> {});
             runFor(SECOND);
         }
-        MemberLife life = survivor.life;
-        require(
-                written[0] && life != null && life.revision() > revision,
-                survivor.name() + " does not go on alone from revision " + revision + ": "
-                        + (life == null ? "it does not run" : life.node().node().status()));
-        quorumsLost++;
+        return written[0];
     }
 
     private void runUntil(long nanos) {
@@ -279,7 +304,11 @@ final class Simulation {
         if (setting.lastingFault()) {
             faulty = false;
             faults.end();
-            boolean settled = runUntil(() -> isWhole() && operator.isSettled() && !hasSlowFsync(), SETTLED_WITHIN);
+            boolean settled = runUntil(() -> runsWhole() && operator.isSettled() && !hasSlowFsync(), SETTLED_WITHIN);
+            if (settled && witness != null) {
+                witness.surviveAFailure();
+                return;
+            }
             // Without pre-votes, whoever is not heard disturbs every election.
             if (settled && voters().size() >= 3 && memberSettings.preVote()) {
                 if (seed % 4 == 0) {
@@ -448,6 +477,10 @@ final class Simulation {
      * has run before.
      */
     boolean isWhole() {
+        return runsWhole() && (witness == null || witness.isRedundant());
+    }
+
+    private boolean runsWhole() {
         List<Long> listed = operator.members().stream().map(Member::getID).toList();
         return listed.size() >= setting.voters()
                 && listed.stream().allMatch(id -> {

@@ -1,9 +1,11 @@
 package io.garboard.simulation;
 
+import java.io.PrintStream;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongFunction;
 
-/** Runs seeds from the command line: {@code bin/simulate --seeds N [--seed S] [--seconds T] [--trace]}. */
+/** Runs seeds from the command line: {@code bin/simulate --seeds N [--seed S] [--seconds T] [--witness] [--trace]}. */
 public final class SimulationMain {
 
     /** So many runs must have got to everything that is counted. */
@@ -17,6 +19,7 @@ public final class SimulationMain {
         int threads = Runtime.getRuntime().availableProcessors();
         long runNanos = 0;
         boolean traced = false;
+        boolean witness = false;
         ManagedSeeds managed = null;
         for (int i = 0; i < arguments.length; i++) {
             switch (arguments[i]) {
@@ -25,6 +28,7 @@ public final class SimulationMain {
                 case "--threads" -> threads = Integer.parseInt(arguments[++i]);
                 case "--seconds" -> runNanos = TimeUnit.SECONDS.toNanos(Long.parseLong(arguments[++i]));
                 case "--trace" -> traced = true;
+                case "--witness" -> witness = true;
                 case "--self-managed" -> managed = ManagedSeeds.selfManaged();
                 case "--operator" -> managed = ManagedSeeds.operator();
                 default -> throw new IllegalArgumentException("unknown: " + arguments[i]);
@@ -35,7 +39,11 @@ public final class SimulationMain {
             System.exit(run(managed, first, count, threads > 1 && !traced, traced));
         }
         Tally tally = new Tally();
-        List<String> failures = Seeds.run(first, count, runNanos, traced ? 1 : threads, traced, tally);
+        long nanos = runNanos;
+        PrintStream out = traced ? System.out : null;
+        LongFunction<Simulation> ofSeed =
+                witness ? seed -> Simulation.withWitness(seed, nanos, out) : seed -> new Simulation(seed, nanos, out);
+        List<String> failures = Seeds.run(first, count, traced ? 1 : threads, tally, ofSeed);
         failures.forEach(System.out::println);
         System.out.printf(
                 "%d seeds from %d on, %d failed, %.1f s%n",

@@ -88,6 +88,14 @@ class SimulationTest {
     }
 
     @Test
+    void invariantsHoldForTwoVotersWithAWitness() {
+        Tally tally = new Tally();
+        assertThat(Seeds.run(1, 2 * SEEDS, 2, tally, seed -> Simulation.withWitness(seed, 0, null)))
+                .isEmpty();
+        assertThat(tally.of("claims")).isPositive();
+    }
+
+    @Test
     void invariantsHoldForEverySeed() {
         Tally tally = new Tally();
         assertThat(Seeds.run(Long.getLong("seed", 1), Integer.getInteger("seeds", SEEDS), 0, 2, false, tally))

@@ -13,6 +13,18 @@ final class Tally {
 
     synchronized void add(Simulation simulation) {
         SimulatedTransfers snapshots = simulation.transfers;
+        SimulatedWitness witness = simulation.witness;
+        if (witness != null) {
+            add("claims", witness.claims);
+            add("releases", witness.releases);
+            add("files that landed late", witness.lateRecords);
+            add("lasting failures survived", witness.survivals);
+            add("series ended by force", witness.endedSeries);
+            add("snapshots installed", snapshots.installed);
+            add("lost disks", simulation.lostDisks);
+            add("logs repaired", simulation.repairs);
+            return;
+        }
         add("runs with snapshots", Math.min(1, snapshots.installed));
         add("snapshots sent", snapshots.sent);
         add("snapshots installed", snapshots.installed);

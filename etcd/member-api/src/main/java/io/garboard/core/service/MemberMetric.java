@@ -60,6 +60,12 @@ public enum MemberMetric {
             Type.GAUGE,
             MetricNames.SUGGESTED_MEMORY_LIMIT,
             "Suggested container memory limit, with room for twice the current keys."),
+    WITNESS_READY(
+            Type.GAUGE, "garboard_witness_ready", "1 while the witness would let either of two voters go on alone."),
+    WITNESS_ALONE(
+            Type.GAUGE,
+            "garboard_witness_alone",
+            "1 while the witness lets only this member go on, and the other may lack writes."),
     WAL_STALLED(Type.GAUGE, "garboard_wal_stalled", "1 while a WAL fsync takes longer than an election timeout."),
     APPLY_STALLED(Type.GAUGE, "garboard_apply_stalled", "1 while the backend accepts no writes."),
     ENGINE_REBUILDING(Type.GAUGE, "garboard_engine_rebuilding", "1 while a corrupt backend is being rebuilt."),

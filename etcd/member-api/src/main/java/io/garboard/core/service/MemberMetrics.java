@@ -52,6 +52,10 @@ public interface MemberMetrics {
         return List.of();
     }
 
+    default WitnessStatus witness() {
+        return WitnessStatus.OFF;
+    }
+
     default WalFsyncs fsyncs() {
         return WalFsyncs.NONE;
     }

@@ -13,7 +13,7 @@ import software.amazon.awssdk.services.s3.model.S3Exception;
 final class NoOverwrite {
 
     /** The HTTP status codes for an object that exists. */
-    private static final Set<Integer> EXISTS = Set.of(304, 412);
+    static final Set<Integer> EXISTS = Set.of(304, 412);
 
     /** The HTTP status codes with which a server may reject the header. */
     private static final Set<Integer> REJECTIONS = Set.of(304, 400, 404, 412, 501);

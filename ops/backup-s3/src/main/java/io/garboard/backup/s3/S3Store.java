@@ -75,6 +75,14 @@ record S3Store(RegionalClient s3, String bucket, String prefix, UploadEncryption
     }
 
     @Override
+    public boolean createExclusive(String name, byte[] content) throws IOException {
+        try (S3Upload upload = new S3Upload(this, key(name))) {
+            upload.write(content);
+            return upload.commitExclusive();
+        }
+    }
+
+    @Override
     public InputStream open(String name) throws IOException {
         try {
             return new S3Download(this, key(name));

@@ -13,8 +13,11 @@ import java.util.List;
 import java.util.zip.CRC32;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.core.sync.RequestBody;
+import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.ChecksumAlgorithm;
 import software.amazon.awssdk.services.s3.model.CompletedPart;
+import software.amazon.awssdk.services.s3.model.PutObjectResponse;
+import software.amazon.awssdk.services.s3.model.S3Exception;
 
 /**
  * Uploads one object of unknown length, as a multipart upload if it exceeds one part. The object appears on commit.
@@ -122,24 +125,37 @@ final class S3Upload extends BackupStore.NewFile {
         }
     }
 
+    private PutObjectResponse put(S3Client client, @Nullable String ifNoneMatch) {
+        return client.putObject(
+                request -> request.bucket(store.bucket())
+                        .key(key)
+                        .ifNoneMatch(ifNoneMatch)
+                        .serverSideEncryption(store.encryption().algorithm())
+                        .ssekmsKeyId(store.encryption().kmsKeyId())
+                        .contentMD5(md5())
+                        .checksumCRC32(crc32()),
+                content());
+    }
+
+    /** Commits an object of one part unless its key is taken. Unlike {@link #commit}, never drops that condition. */
+    boolean commitExclusive() throws IOException {
+        try {
+            requireStored(store.call(key + " failed to upload", client -> put(client, "*"))
+                    .eTag());
+            return true;
+        } catch (IOException e) {
+            if (e.getCause() instanceof S3Exception error && NoOverwrite.EXISTS.contains(error.statusCode())) {
+                return false;
+            }
+            throw e;
+        }
+    }
+
     @Override
     public void commit() throws IOException {
         if (uploadId == null) {
             var stored = store.call(key + " failed to upload", client -> store.noOverwrite()
-                    .create(
-                            client,
-                            store.bucket(),
-                            key,
-                            condition -> client.putObject(
-                                    request -> request.bucket(store.bucket())
-                                            .key(key)
-                                            .ifNoneMatch(condition)
-                                            .serverSideEncryption(
-                                                    store.encryption().algorithm())
-                                            .ssekmsKeyId(store.encryption().kmsKeyId())
-                                            .contentMD5(md5())
-                                            .checksumCRC32(crc32()),
-                                    content())));
+                    .create(client, store.bucket(), key, condition -> put(client, condition)));
             if (stored != null) {
                 requireStored(stored.eTag());
             }

@@ -79,7 +79,12 @@ public final class ClusterOverview {
                 voters.size(),
                 voters.stream()
                         .filter(voter -> statuses.containsKey(voter.getID()))
-                        .count());
+                        .count(),
+                new Facts.Witnessed(
+                        member.metrics().witness(),
+                        reports.values().stream()
+                                .filter(report -> PeerCheck.health(report).getWitnessReady())
+                                .count()));
         return overview.build();
     }
 

@@ -3,6 +3,7 @@ package io.garboard.console.overview;
 import io.garboard.console.wire.MemberHealth;
 import io.garboard.console.wire.OverviewResponse;
 import io.garboard.core.service.MetricNames;
+import io.garboard.core.service.WitnessStatus;
 import io.garboard.health.MetricReader;
 import java.time.Duration;
 import java.time.Instant;
@@ -12,21 +13,31 @@ import java.util.function.Supplier;
 /** Produces the cluster overview's lines on redundancy, backups, encryption, space and certificates. Thread-safe. */
 public record Facts(
         MetricReader metrics, boolean hasBackups, Supplier<MemberHealth> backupWriter, InstantSource clock) {
-    void addTo(OverviewResponse.Builder overview, int alarms, long voters, long reachable) {
+
+    /** This member's view of the witness, and the number of members that report it as ready. */
+    record Witnessed(WitnessStatus own, long readyMembers) {}
+
+    void addTo(OverviewResponse.Builder overview, int alarms, long voters, long reachable, Witnessed witness) {
         MemberHealth writer = backupWriter.get();
         overview.setBackupSavedMillis(writer.getBackupSavedMillis())
                 .setEncrypted(metrics.value(MetricNames.ENCRYPTION_ENABLED) == 1)
                 .setQuotaUsedBytes((long) metrics.value(MetricNames.QUOTA_USED))
                 .setQuotaBytes((long) metrics.value(MetricNames.QUOTA));
-        if (reachable < voters) {
+        boolean isAlone = witness.own().state() == WitnessStatus.State.ALONE;
+        if (reachable < voters && !isAlone) {
             add(
                     overview,
                     "majority",
                     reachable + " of " + voters + " voters are reachable; quorum is " + (voters / 2 + 1));
         }
-        long tolerated = Math.max(0, reachable - (voters / 2 + 1));
+        long tolerated = voters == 2 && reachable == 2 && witness.readyMembers() == 2
+                ? 1
+                : Math.max(0, reachable - (voters / 2 + 1));
         overview.setVoters((int) voters).setToleratedFailures((int) tolerated);
         add(overview, "redundancy", redundancy(tolerated, voters, reachable));
+        if (witness.own().state() != WitnessStatus.State.OFF) {
+            add(overview, "witness", witness(witness.own()));
+        }
         add(overview, "backup", backup(writer));
         long keys = (long) metrics.value(MetricNames.EPOCHS_IN_USE);
         add(
@@ -57,6 +68,16 @@ public record Facts(
         return "tolerates " + (tolerated == 0 ? "no failure" : tolerated == 1 ? "1 failure" : tolerated + " failures")
                 + ", with " + (reachable < voters ? reachable + " of " : "") + voters
                 + (voters == 1 ? " voter" : " voters");
+    }
+
+    private static String witness(WitnessStatus status) {
+        return switch (status.state()) {
+            case OFF, IGNORED -> "not in use: it serves only two voters";
+            case UNUSABLE -> "cannot be used: " + status.obstacle();
+            case READY -> "ready: either member may go on alone";
+            case ALONE -> "this member runs alone, until " + status.other() + " has caught up";
+            case BEHIND -> status.other() + " runs alone, until this member has caught up";
+        };
     }
 
     private String backup(MemberHealth writer) {

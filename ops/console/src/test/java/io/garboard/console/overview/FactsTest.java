@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.garboard.console.wire.Fact;
 import io.garboard.console.wire.MemberHealth;
 import io.garboard.console.wire.OverviewResponse;
+import io.garboard.core.service.WitnessStatus;
 import java.time.Instant;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -15,8 +16,24 @@ import org.junit.jupiter.params.provider.CsvSource;
 class FactsTest {
 
     private static Map<String, String> facts(MemberHealth writer, int voters, int reachable) {
+        return facts(writer, voters, reachable, new Facts.Witnessed(WitnessStatus.OFF, 0));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"READY,2,2,1 failure", "READY,2,1,no failure", "READY,1,2,no failure", "ALONE,2,0,no failure"})
+    void twoVotersTolerateAFailureOnlyIfBothHaveTheWitness(
+            WitnessStatus.State state, int reachable, int ready, String tolerated) {
+        var witness = new Facts.Witnessed(new WitnessStatus(state, "m2", ""), ready);
+
+        assertThat(facts(MemberHealth.getDefaultInstance(), 2, reachable, witness)
+                        .get("redundancy"))
+                .startsWith("tolerates " + tolerated);
+    }
+
+    private static Map<String, String> facts(MemberHealth writer, int voters, int reachable, Facts.Witnessed witness) {
         OverviewResponse.Builder overview = OverviewResponse.newBuilder();
-        new Facts(name -> Map.of(), true, () -> writer, () -> Instant.EPOCH).addTo(overview, 0, voters, reachable);
+        new Facts(name -> Map.of(), true, () -> writer, () -> Instant.EPOCH)
+                .addTo(overview, 0, voters, reachable, witness);
         return overview.getFactsList().stream().collect(Collectors.toMap(Fact::getName, Fact::getText));
     }
 

@@ -7,9 +7,11 @@ import io.garboard.core.service.MemberSoftware;
 import io.garboard.core.task.MemberThreads;
 import io.garboard.core.wal.Disk;
 import io.garboard.core.wal.FileDisk;
+import io.garboard.core.witness.WitnessStore;
 import java.security.SecureRandom;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A member's external dependencies, which a simulation replaces.
@@ -23,6 +25,7 @@ import java.util.random.RandomGenerator;
  * @param removal notified when the member is removed from its cluster
  * @param commands the command formats that this release supports
  * @param software the version and backend reported to peers
+ * @param witness null without {@code --witness}
  */
 public record MemberEnvironment(
         MemberThreads threads,
@@ -34,7 +37,8 @@ public record MemberEnvironment(
         PeerNetwork network,
         RemovalListener removal,
         CommandFormat commands,
-        MemberSoftware software) {
+        MemberSoftware software,
+        @Nullable WitnessStore witness) {
 
     public MemberEnvironment(
             MemberThreads threads,
@@ -46,7 +50,18 @@ public record MemberEnvironment(
             PeerNetwork network,
             RemovalListener removal,
             CommandFormat commands) {
-        this(threads, nanoClock, random, disk, nodes, wallClock, network, removal, commands, MemberSoftware.UNKNOWN);
+        this(
+                threads,
+                nanoClock,
+                random,
+                disk,
+                nodes,
+                wallClock,
+                network,
+                removal,
+                commands,
+                MemberSoftware.UNKNOWN,
+                null);
     }
 
     /** Creates an environment for a member without peers. */
@@ -66,12 +81,27 @@ public record MemberEnvironment(
 
     public MemberEnvironment with(PeerNetwork others, RemovalListener removalListener) {
         return new MemberEnvironment(
-                threads, nanoClock, random, disk, nodes, wallClock, others, removalListener, commands, software);
+                threads,
+                nanoClock,
+                random,
+                disk,
+                nodes,
+                wallClock,
+                others,
+                removalListener,
+                commands,
+                software,
+                witness);
     }
 
     public MemberEnvironment withSoftware(MemberSoftware own) {
         return new MemberEnvironment(
-                threads, nanoClock, random, disk, nodes, wallClock, network, removal, commands, own);
+                threads, nanoClock, random, disk, nodes, wallClock, network, removal, commands, own, witness);
+    }
+
+    public MemberEnvironment withWitness(@Nullable WitnessStore store) {
+        return new MemberEnvironment(
+                threads, nanoClock, random, disk, nodes, wallClock, network, removal, commands, software, store);
     }
 
     public static MemberEnvironment system() {

@@ -15,6 +15,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -66,6 +67,34 @@ public abstract class BackupStoreTck {
         byte[] noise = new byte[length];
         new SplittableRandom(length).nextBytes(noise);
         return noise;
+    }
+
+    /** Of many calls for one name, one succeeds. A store that lacks this optional method creates nothing. */
+    @Test
+    void oneOfManyExclusiveCreationsSucceeds() throws IOException {
+        try {
+            assertThat(store.createExclusive("first", noise(1))).isTrue();
+        } catch (IOException e) {
+            assertThat(e).hasMessageContaining("cannot create a file exclusively");
+            assertThat(names()).isEmpty();
+            return;
+        }
+        assertThat(store.createExclusive("first", noise(2))).isFalse();
+        assertThat(read("first")).isEqualTo(noise(1));
+        List<Integer> winners =
+                IntStream.range(1, 9).parallel().filter(this::wins).boxed().toList();
+        assertThat(winners).hasSize(1);
+        assertThat(read("contested")).isEqualTo(noise(winners.get(0)));
+        assertThat(names()).containsExactly("contested", "first");
+    }
+
+    private boolean wins(int length) {
+        try {
+            return store.createExclusive("contested", noise(length));
+        } catch (IOException e) {
+            // A store may report a conflict as an error.
+            return false;
+        }
     }
 
     /** A file of any size is invisible before its commit, and complete afterwards. */

@@ -26,6 +26,10 @@ public final class EtcdClient implements AutoCloseable {
         this(builder(port));
     }
 
+    EtcdClient(String host, int port) {
+        this(builder(host, port));
+    }
+
     private EtcdClient(NettyChannelBuilder builder) {
         channel = builder.build();
     }
@@ -45,9 +49,11 @@ public final class EtcdClient implements AutoCloseable {
     }
 
     private static NettyChannelBuilder builder(int port) {
-        return NettyChannelBuilder.forAddress("127.0.0.1", port)
-                .usePlaintext()
-                .maxInboundMessageSize(Integer.MAX_VALUE);
+        return builder("127.0.0.1", port);
+    }
+
+    private static NettyChannelBuilder builder(String host, int port) {
+        return NettyChannelBuilder.forAddress(host, port).usePlaintext().maxInboundMessageSize(Integer.MAX_VALUE);
     }
 
     public ManagedChannel channel() {

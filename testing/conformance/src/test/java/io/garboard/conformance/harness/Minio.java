@@ -11,10 +11,16 @@ public final class Minio implements AutoCloseable {
     private static final String PASSWORD = "test-secret";
 
     private final Path directory;
-    private final String address = "127.0.0.1:" + ServerProcess.somePort();
+    private final String address;
     private final Process process;
 
     public Minio(Path directory) throws IOException {
+        this(directory, "127.0.0.1");
+    }
+
+    /** Listens on an address in the test's own network namespace. */
+    public Minio(Path directory, String host) throws IOException {
+        this.address = host + ":" + ServerProcess.somePort();
         this.directory = directory;
         Files.createDirectories(directory.resolve("data/backups"));
         Files.writeString(

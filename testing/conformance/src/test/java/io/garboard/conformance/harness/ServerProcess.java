@@ -6,7 +6,6 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
@@ -48,7 +47,9 @@ public final class ServerProcess implements AutoCloseable {
 
     private ClusterSeat seat;
     private @Nullable Process process;
-    private Supplier<EtcdClient> connector = () -> new EtcdClient(clientPort());
+    private String host = "127.0.0.1";
+    private List<String> wrapper = List.of();
+    private Supplier<EtcdClient> connector = () -> new EtcdClient(host, clientPort());
 
     private ServerProcess(
             ServerKind kind,
@@ -170,7 +171,13 @@ public final class ServerProcess implements AutoCloseable {
     }
 
     public String endpoint() {
-        return "http://127.0.0.1:" + seat.clientPort();
+        return "http://" + host + ":" + seat.clientPort();
+    }
+
+    /** Makes later starts run in a network namespace, and serve clients at that namespace's address. */
+    public void moveTo(String namespace, String address) {
+        wrapper = List.of("ip", "netns", "exec", namespace);
+        host = address;
     }
 
     /** Further addresses that it listens on for clients. */
@@ -273,7 +280,8 @@ public final class ServerProcess implements AutoCloseable {
             int list = command.indexOf("--initial-cluster");
             command.subList(list, list + 2).clear();
         }
-        ProcessBuilder builder = new ProcessBuilder(limits.applyTo(command))
+        ProcessBuilder builder = new ProcessBuilder(Stream.concat(wrapper.stream(), limits.applyTo(command).stream())
+                        .toList())
                 .redirectErrorStream(true)
                 .redirectOutput(ProcessBuilder.Redirect.appendTo(logFile().toFile()));
         builder.environment().putAll(environment);
@@ -411,7 +419,7 @@ public final class ServerProcess implements AutoCloseable {
 
     private boolean listens() {
         try (Socket socket = new Socket()) {
-            socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), seat.clientPort()), 1_000);
+            socket.connect(new InetSocketAddress(host, seat.clientPort()), 1_000);
             // The system may choose the very port as the client's own, and then nobody but the client itself is there.
             return socket.getLocalPort() != seat.clientPort() && (!kind.isGarboard() || answersHttp2(socket));
         } catch (IOException e) {

@@ -1,0 +1,46 @@
+package io.garboard.core.raft;
+
+/**
+ * The newest record of a witness, or one to create. See {@link Witness}.
+ *
+ * @param series identifies the cluster and its two voters; opaque to Raft
+ * @param number counts from 1 within the series; 0 if there is no record
+ * @param holderId the member that a record of kind {@link Kind#ONE} names; otherwise 0
+ * @param released an entry that was committed on both voters
+ */
+public record WitnessRecord(String series, long number, Kind kind, long holderId, LogPosition released) {
+
+    /** Who may go on alone. */
+    public enum Kind {
+        /** Nobody: the record is absent or unreadable, and the store has not passed its trial. */
+        UNTRIED,
+        /** Nobody: the record is absent or unreadable, but a release may follow it. */
+        TRIED,
+        BOTH,
+        ONE,
+        /** Nobody, for good: a new cluster was forced without one of the two. */
+        ENDED
+    }
+
+    /** Returns a record that names no member. */
+    public static WitnessRecord of(String series, long number, Kind kind) {
+        return new WitnessRecord(series, number, kind, 0, LogPosition.START);
+    }
+
+    public boolean namesOnly(long memberId) {
+        return kind == Kind.ONE && holderId == memberId;
+    }
+
+    /** Whether the member may have committed entries that the other lacks. */
+    public boolean mayNameOnly(long memberId) {
+        return namesOnly(memberId) || (number > 0 && kind != Kind.ONE && kind != Kind.BOTH);
+    }
+
+    WitnessRecord claim(long memberId) {
+        return new WitnessRecord(series, number + 1, Kind.ONE, memberId, released);
+    }
+
+    WitnessRecord release(LogPosition onBoth) {
+        return new WitnessRecord(series, number + 1, Kind.BOTH, 0, onBoth);
+    }
+}

@@ -1,0 +1,200 @@
+package io.garboard.core.witness;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.garboard.core.cluster.ClusterMember;
+import io.garboard.core.command.MembershipChange;
+import io.garboard.core.membership.ClusterMembership;
+import io.garboard.core.node.PeerPositions;
+import io.garboard.core.node.WitnessPort;
+import io.garboard.core.raft.WitnessRecord;
+import io.garboard.core.raft.WitnessRecord.Kind;
+import io.garboard.core.service.WitnessStatus;
+import io.garboard.core.task.MemberThreads;
+import io.garboard.core.task.Worker;
+import io.garboard.core.wal.WalIdentity;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Runs a member's calls to its witness on a thread of their own, and remembers their outcome. Thread-safe. */
+public final class MemberWitness implements WitnessPort, AutoCloseable {
+
+    private static final Logger LOG = LoggerFactory.getLogger(MemberWitness.class);
+
+    private static final long END_RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private final WalIdentity self;
+    private final ClusterMembership members;
+    private final String location;
+    private final WitnessFiles files;
+    private final Worker worker;
+
+    private volatile @Nullable WitnessRecord newest;
+    private volatile String obstacle = "it has not been read yet";
+
+    public MemberWitness(
+            WitnessStore store,
+            WalIdentity self,
+            ClusterMembership members,
+            MemberThreads threads,
+            LongSupplier random) {
+        this.self = self;
+        this.members = members;
+        this.location = store.location();
+        this.files = new WitnessFiles(store.files(), self.memberId(), random);
+        this.worker = threads.worker("witness", 1, Integer.MAX_VALUE);
+    }
+
+    private record Pair(Series series, ClusterMember other) {}
+
+    /** Returns null unless this member is one of two voters. Once both have started, the cluster's origin is final. */
+    private @Nullable Pair pair() {
+        List<ClusterMember> voters = members.voters();
+        int own = voters.stream().map(ClusterMember::id).toList().indexOf(self.memberId());
+        if (voters.size() != 2 || own < 0 || !voters.stream().allMatch(ClusterMember::isStarted)) {
+            return null;
+        }
+        Series series = Series.of(
+                prefixOfCluster(),
+                voters.get(0).id(),
+                voters.get(1).id(),
+                members.removedIds().size());
+        return new Pair(series, voters.get(1 - own));
+    }
+
+    private String prefixOfCluster() {
+        return Series.prefixOfCluster(self.clusterId(), members, location);
+    }
+
+    @Override
+    public void read(Consumer<@Nullable WitnessRecord> done) {
+        Pair pair = pair();
+        if (pair == null) {
+            done.accept(null);
+            return;
+        }
+        worker.execute(() -> {
+            WitnessRecord found = null;
+            try {
+                found = read(pair);
+            } catch (IOException e) {
+                obstacle = String.valueOf(e.getMessage());
+            }
+            done.accept(found);
+        });
+    }
+
+    private WitnessRecord read(Pair pair) throws IOException {
+        WitnessFiles.Found found =
+                files.read(pair.series(), pair.other().id(), pair.other().name());
+        newest = found.record();
+        obstacle = found.obstacle();
+        return found.record();
+    }
+
+    @Override
+    public void create(WitnessRecord record, Consumer<Boolean> done) {
+        worker.execute(() -> {
+            boolean isCreated = false;
+            try {
+                isCreated = files.create(record);
+            } catch (IOException e) {
+                obstacle = String.valueOf(e.getMessage());
+                LOG.warn("witness: cannot create record {}: {}", record.number(), e.getMessage());
+            }
+            if (isCreated) {
+                newest = record;
+                obstacle = "";
+                LOG.info(
+                        "witness: record {} lets {} go on alone",
+                        record.number(),
+                        record.kind() == Kind.BOTH ? "either member" : "only this member");
+            }
+            done.accept(isCreated);
+        });
+    }
+
+    @Override
+    public boolean isOwnRemoval(byte[] change) {
+        try {
+            MembershipChange parsed = MembershipChange.parseFrom(change);
+            return parsed.getKind() == MembershipChange.Kind.REMOVE && parsed.getMemberId() == self.memberId();
+        } catch (InvalidProtocolBufferException e) {
+            // The apply loop refuses such a change.
+            return false;
+        }
+    }
+
+    /** Refuses the repair of a lost WAL from the other voter, if this member may have committed entries without it. */
+    public PeerPositions guarding(PeerPositions peers) {
+        return () -> {
+            Pair pair = pair();
+            if (pair != null && read(pair).mayNameOnly(self.memberId())) {
+                throw new IOException(
+                        "by the witness, " + pair.other().name() + " may lack writes that this member took alone");
+            }
+            return peers.highest();
+        };
+    }
+
+    /**
+     * Ends the series of the members that a forced new cluster has left out, which could otherwise return and go on
+     * alone. Retries in the background until the store responds. Call at the start, and after each change.
+     */
+    public void endForcedOut() {
+        if (members.removedIds().stream().anyMatch(members::isForcedOut)) {
+            worker.execute(this::tryEndingForcedOut);
+        }
+    }
+
+    private void tryEndingForcedOut() {
+        try {
+            List<Series.Name> records = files.list(prefixOfCluster(), prefixOfCluster());
+            for (Series series : records.stream()
+                    .filter(name -> name.voters().stream().anyMatch(members::isForcedOut))
+                    .map(Series.Name::series)
+                    .distinct()
+                    .toList()) {
+                if (records.stream().noneMatch(name -> name.series().equals(series) && name.number() == Series.LAST)) {
+                    var unused = files.create(WitnessRecord.of(series.prefix(), Series.LAST, Kind.ENDED));
+                    LOG.info("witness: the members that were forced out can no longer go on alone");
+                }
+            }
+        } catch (IOException e) {
+            // The backups report the store's outage.
+            worker.executeAfter(END_RETRY_NANOS, this::tryEndingForcedOut);
+        }
+    }
+
+    public WitnessStatus status() {
+        Pair pair = pair();
+        WitnessRecord known = newest;
+        if (pair == null) {
+            return new WitnessStatus(WitnessStatus.State.IGNORED, "", "");
+        }
+        String other = pair.other().name();
+        if (known == null || !known.series().equals(pair.series().prefix())) {
+            return new WitnessStatus(
+                    WitnessStatus.State.UNUSABLE, other, obstacle.isEmpty() ? "it has not been read yet" : obstacle);
+        } else if (known.kind() == Kind.ONE) {
+            boolean isOwn = known.namesOnly(self.memberId());
+            return new WitnessStatus(isOwn ? WitnessStatus.State.ALONE : WitnessStatus.State.BEHIND, other, obstacle);
+        } else if (known.kind() == Kind.ENDED) {
+            return new WitnessStatus(
+                    WitnessStatus.State.UNUSABLE, other, "a new cluster was forced without this member");
+        }
+        boolean isReady = known.kind() == Kind.BOTH && obstacle.isEmpty();
+        return new WitnessStatus(isReady ? WitnessStatus.State.READY : WitnessStatus.State.UNUSABLE, other, obstacle);
+    }
+
+    /** Does not wait for a call to the store: a record that lands late is safe. */
+    @Override
+    public void close() {
+        worker.close(0);
+    }
+}

@@ -1,0 +1,11 @@
+package io.garboard.core.witness;
+
+import io.garboard.spi.backup.BackupStore;
+
+/**
+ * The store that holds a witness's records.
+ *
+ * @param location says where the store is. It is part of the files' names, so that a member that is pointed at a copy of
+ *     the store does not take the copied records for its own
+ */
+public record WitnessStore(BackupStore files, String location) {}
