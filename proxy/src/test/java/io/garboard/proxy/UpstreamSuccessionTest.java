@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.member.Eventually;
-import io.garboard.core.service.CopyMark;
+import io.garboard.core.row.CopyMark;
 import io.garboard.core.service.FenceAlarms;
 import io.garboard.etcd.rpc.AlarmMember;
 import io.garboard.etcd.rpc.AlarmType;

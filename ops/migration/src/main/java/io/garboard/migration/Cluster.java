@@ -4,7 +4,7 @@ import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.error.EtcdError.GrpcCode;
-import io.garboard.core.service.CopyMark;
+import io.garboard.core.row.CopyMark;
 import io.garboard.core.service.Member;
 import io.garboard.core.service.Ranges;
 import io.garboard.core.service.RequestContext;

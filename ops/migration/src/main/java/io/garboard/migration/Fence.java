@@ -3,7 +3,7 @@ package io.garboard.migration;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.TextFormat;
 import io.garboard.core.error.EtcdError;
-import io.garboard.core.service.CopyMark;
+import io.garboard.core.row.CopyMark;
 import io.garboard.core.service.FenceAlarms;
 import io.garboard.core.service.Responses.RefusedException;
 import io.garboard.etcd.mvcc.KeyValue;

@@ -1,7 +1,7 @@
 package io.garboard.migration;
 
 import io.garboard.core.error.EtcdError;
-import io.garboard.core.service.CopyMark;
+import io.garboard.core.row.CopyMark;
 import io.garboard.etcd.rpc.AuthStatusRequest;
 import io.garboard.etcd.rpc.AuthStatusResponse;
 import io.garboard.etcd.rpc.CompactionRequest;

@@ -1,7 +1,7 @@
 package io.garboard.migration;
 
 import com.google.protobuf.ByteString;
-import io.garboard.core.service.CopyMark;
+import io.garboard.core.row.CopyMark;
 import io.garboard.etcd.mvcc.KeyValue;
 import io.garboard.etcd.rpc.RequestOp;
 import io.garboard.etcd.rpc.TxnRequest;

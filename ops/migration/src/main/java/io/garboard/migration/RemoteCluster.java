@@ -4,7 +4,7 @@ import io.garboard.client.MemberClient;
 import io.garboard.client.SnapshotSave;
 import io.garboard.client.UpstreamConfig;
 import io.garboard.config.ListenUrl;
-import io.garboard.core.service.CopyMark;
+import io.garboard.core.row.CopyMark;
 import io.garboard.core.service.RequestContext;
 import java.io.Closeable;
 import java.io.IOException;

@@ -2,7 +2,7 @@ package io.garboard.migration;
 
 import com.google.protobuf.ByteString;
 import io.garboard.core.error.EtcdError;
-import io.garboard.core.service.CopyMark;
+import io.garboard.core.row.CopyMark;
 import io.garboard.core.service.ResponseCallback;
 import io.garboard.etcd.mvcc.Event;
 import io.garboard.etcd.mvcc.Event.EventType;

@@ -2,8 +2,8 @@ package io.garboard.proxy.fake;
 
 import com.google.protobuf.ByteString;
 import io.garboard.core.error.EtcdError;
+import io.garboard.core.row.CopyMark;
 import io.garboard.core.row.ResponseBuffer;
-import io.garboard.core.service.CopyMark;
 import io.garboard.core.service.KvService;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.ResponseCallback;

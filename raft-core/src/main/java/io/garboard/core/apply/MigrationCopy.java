@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.garboard.core.mvcc.MvccStore;
 import io.garboard.core.mvcc.ResponseBudget;
-import io.garboard.core.service.CopyMark;
+import io.garboard.core.row.CopyMark;
 import io.garboard.etcd.mvcc.KeyValue;
 import io.garboard.etcd.rpc.RangeRequest;
 import io.garboard.spi.storage.StorageException;

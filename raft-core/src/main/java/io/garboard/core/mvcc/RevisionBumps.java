@@ -2,9 +2,9 @@ package io.garboard.core.mvcc;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import io.garboard.core.row.CopyMark;
 import io.garboard.core.row.KeyValueRow;
 import io.garboard.core.row.Revision;
-import io.garboard.core.service.CopyMark;
 import io.garboard.core.storage.BufferedStorage;
 import io.garboard.core.storage.DirectCommits;
 import io.garboard.core.storage.RowReader;

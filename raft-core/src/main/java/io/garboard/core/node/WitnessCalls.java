@@ -24,7 +24,7 @@ final class WitnessCalls {
         this.port = port;
         this.wake = wake;
         if (port != null) {
-            witness.enable(entry -> port.isOwnRemoval(ProposalGroup.decodeChange(entry.data())));
+            witness.enable(entry -> port.removedId(ProposalGroup.decodeChange(entry.data())));
         }
     }
 

@@ -13,6 +13,6 @@ public interface WitnessPort {
     /** Passes true only if this very call has created the record, and the record is the newest afterwards. */
     void create(WitnessRecord record, Consumer<Boolean> done);
 
-    /** Whether the payload of a membership change removes this member. */
-    boolean isOwnRemoval(byte[] change);
+    /** Returns the member that the payload of a membership change removes; 0 if it removes none. */
+    long removedId(byte[] change);
 }

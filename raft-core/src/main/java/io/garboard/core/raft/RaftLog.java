@@ -5,6 +5,7 @@ import static io.garboard.core.raft.InvariantViolation.check;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The Raft log: the persisted entries, followed by those that are only in memory.
@@ -236,6 +237,14 @@ final class RaftLog {
 
     boolean hasUnappliedConfig() {
         return !unappliedConfigs.isEmpty();
+    }
+
+    /** Returns null unless exactly one membership change is not applied yet. */
+    @Nullable
+    Entry onlyUnappliedConfig() {
+        return unappliedConfigs.size() == 1
+                ? entriesFrom(unappliedConfigs.getFirst(), 0).get(0)
+                : null;
     }
 
     boolean hasCommittedUnappliedConfig() {

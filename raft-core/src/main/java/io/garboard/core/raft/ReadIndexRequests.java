@@ -98,13 +98,10 @@ final class ReadIndexRequests {
      */
     boolean completeConfirmed() {
         Membership membership = core.membership();
+        int quorum = core.witness().confirmsReads() ? 1 : membership.quorum();
         long upTo = 0;
         for (Round round : rounds) {
-            if (core.witness().confirmsReads()
-                    || membership.voters().stream()
-                                    .filter(round.confirmedBy::contains)
-                                    .count()
-                            >= membership.quorum()) {
+            if (membership.voters().stream().filter(round.confirmedBy::contains).count() >= quorum) {
                 upTo = round.id;
             }
         }

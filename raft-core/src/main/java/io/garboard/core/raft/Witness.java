@@ -1,7 +1,7 @@
 package io.garboard.core.raft;
 
 import io.garboard.core.raft.WitnessRecord.Kind;
-import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,8 +40,8 @@ public final class Witness {
     private final RaftCore core;
     private final int electionTicks;
 
-    /** Tells whether a membership change removes this member. Null if there is no witness. */
-    private @Nullable Predicate<Entry> removesSelf;
+    /** Null if there is no witness. */
+    private @Nullable ToLongFunction<Entry> removedBy;
 
     private boolean isAlone;
     private @Nullable WitnessRecord newest;
@@ -78,9 +78,9 @@ public final class Witness {
 
     // ---- for the caller of the core ----
 
-    /** Turns the witness on. {@code isOwnRemoval} tells whether a membership change removes this member. */
-    public void enable(Predicate<Entry> isOwnRemoval) {
-        removesSelf = isOwnRemoval;
+    /** Turns the witness on. {@code removedId} tells whom a membership change removes, or 0. */
+    public void enable(ToLongFunction<Entry> removedId) {
+        removedBy = removedId;
     }
 
     /** Whether this member leads, and commits and reads without the other voter. */
@@ -227,7 +227,7 @@ public final class Witness {
 
     private boolean isPair() {
         Membership membership = core.membership();
-        return removesSelf != null && membership.voters().size() == 2 && membership.isVoter(core.id());
+        return removedBy != null && membership.voters().size() == 2 && membership.isVoter(core.id());
     }
 
     /** Whether the state machine has the membership that the core has, which names the series. */
@@ -235,13 +235,19 @@ public final class Witness {
         return isPair() && !core.log().hasCommittedUnappliedConfig() && !core.isInstalling();
     }
 
-    /** The other voter may have committed a change in this log and gone on with new voters, unless this leader made it. */
+    /** The other voter may have committed a change in this log and gone on with new voters, unless this leader made it, or it removes that voter. */
     private boolean mayClaim() {
         LeaderRole leader = leader();
         boolean isOwnChange = leader != null && leader.hasCommittedInTerm();
         return knowsPair()
                 && !core.lacksEntries()
-                && (isOwnChange || !core.log().hasUnappliedConfig());
+                && (isOwnChange || !core.log().hasUnappliedConfig() || isBeingRemoved(otherId()));
+    }
+
+    /** Whether the one change that is not applied yet removes this member. */
+    private boolean isBeingRemoved(long memberId) {
+        Entry change = core.log().onlyUnappliedConfig();
+        return change != null && removedBy != null && removedBy.applyAsLong(change) == memberId;
     }
 
     private boolean wantsClaim() {
@@ -359,13 +365,11 @@ public final class Witness {
      */
     long aloneIndex() {
         RaftLog log = core.log();
-        if (!isAlone || removesSelf == null) {
+        if (!isAlone) {
             return 0;
         }
-        // A leader appends nothing after a pending change.
-        boolean leaves = log.hasUnappliedConfig()
-                && removesSelf.test(log.entriesFrom(log.lastIndex(), 0).get(0));
-        return Math.min(log.persistedIndex(), leaves ? log.lastIndex() - 1 : Long.MAX_VALUE);
+        // Only this leader can have made that change, and it appends nothing after one.
+        return Math.min(log.persistedIndex(), isBeingRemoved(core.id()) ? log.lastIndex() - 1 : Long.MAX_VALUE);
     }
 
     /** Whether this leader's own word confirms a read. New voters may have elected another leader already. */

@@ -120,13 +120,13 @@ public final class MemberWitness implements WitnessPort, AutoCloseable {
     }
 
     @Override
-    public boolean isOwnRemoval(byte[] change) {
+    public long removedId(byte[] change) {
         try {
             MembershipChange parsed = MembershipChange.parseFrom(change);
-            return parsed.getKind() == MembershipChange.Kind.REMOVE && parsed.getMemberId() == self.memberId();
+            return parsed.getKind() == MembershipChange.Kind.REMOVE ? parsed.getMemberId() : 0;
         } catch (InvalidProtocolBufferException e) {
             // The apply loop refuses such a change.
-            return false;
+            return 0;
         }
     }
 

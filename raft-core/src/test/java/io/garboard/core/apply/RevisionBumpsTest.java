@@ -8,7 +8,7 @@ import io.garboard.core.command.Command;
 import io.garboard.core.datadir.MemoryBackends;
 import io.garboard.core.mvcc.MvccStore;
 import io.garboard.core.mvcc.RevisionBumps;
-import io.garboard.core.service.CopyMark;
+import io.garboard.core.row.CopyMark;
 import io.garboard.core.storage.BufferLimits;
 import io.garboard.core.wal.FaultDisk;
 import io.garboard.etcd.rpc.PutRequest;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.member.state.ClusterSettings;
-import io.garboard.core.service.CopyMark;
+import io.garboard.core.row.CopyMark;
 import io.garboard.etcd.rpc.Member;
 import io.garboard.etcd.rpc.MemberAddRequest;
 import io.garboard.etcd.rpc.MemberAddResponse;

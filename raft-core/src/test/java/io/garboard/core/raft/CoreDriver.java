@@ -58,7 +58,10 @@ final class CoreDriver {
 
     void use(CoreWitness store) {
         witness = store;
-        core.witness().enable(change -> !decode(change.data()).isVoter(id()));
+        core.witness().enable(change -> membership.voters().stream()
+                .filter(voter -> !decode(change.data()).isVoter(voter))
+                .findAny()
+                .orElse(0L));
     }
 
     /** Names the applied membership. */

@@ -8,7 +8,7 @@ import com.google.protobuf.ByteString;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.restore.KeyHistory;
 import io.garboard.core.restore.SavedState;
-import io.garboard.core.service.CopyMark;
+import io.garboard.core.row.CopyMark;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.Responses;
 import io.garboard.core.service.SnapshotStream;

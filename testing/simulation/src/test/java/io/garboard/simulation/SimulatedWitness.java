@@ -182,8 +182,8 @@ final class SimulatedWitness {
             }
 
             @Override
-            public boolean isOwnRemoval(byte[] change) {
-                return port.isOwnRemoval(change);
+            public long removedId(byte[] change) {
+                return port.removedId(change);
             }
         };
     }

@@ -1,7 +1,7 @@
 package io.garboard.etcdproxy.takeover;
 
 import com.google.protobuf.ByteString;
-import io.garboard.core.service.CopyMark;
+import io.garboard.core.row.CopyMark;
 import io.garboard.core.service.FenceAlarms;
 import io.garboard.etcd.rpc.AlarmMember;
 import io.garboard.etcd.rpc.AlarmType;

@@ -2,7 +2,7 @@ package io.garboard.etcdproxy.takeover;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.garboard.core.service.CopyMark;
+import io.garboard.core.row.CopyMark;
 import io.garboard.core.service.FenceAlarms;
 import io.garboard.etcd.mvcc.KeyValue;
 import io.garboard.etcd.rpc.AlarmMember;

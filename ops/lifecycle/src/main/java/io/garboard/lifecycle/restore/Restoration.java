@@ -9,7 +9,7 @@ import io.garboard.core.datadir.Swap;
 import io.garboard.core.member.bootstrap.LogBootstrap;
 import io.garboard.core.mvcc.RevisionBumps;
 import io.garboard.core.restore.SavedState;
-import io.garboard.core.service.CopyMark;
+import io.garboard.core.row.CopyMark;
 import io.garboard.lifecycle.restore.StoppedMemberReader.Purpose;
 import io.garboard.lifecycle.startup.Bootstrap;
 import io.garboard.lifecycle.startup.DirState;

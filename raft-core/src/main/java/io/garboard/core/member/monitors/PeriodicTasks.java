@@ -18,7 +18,7 @@ import io.garboard.core.member.state.Proposals;
 import io.garboard.core.member.state.Scheduler;
 import io.garboard.core.mvcc.MvccStore;
 import io.garboard.core.node.Leadership;
-import io.garboard.core.service.CopyMark;
+import io.garboard.core.row.CopyMark;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.ResponseCallback;
 import io.garboard.core.storage.BackendScrub;

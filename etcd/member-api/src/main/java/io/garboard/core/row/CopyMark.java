@@ -1,4 +1,4 @@
-package io.garboard.core.service;
+package io.garboard.core.row;
 
 import com.google.protobuf.ByteString;
 
