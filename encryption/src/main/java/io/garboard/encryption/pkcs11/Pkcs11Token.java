@@ -111,7 +111,7 @@ final class Pkcs11Token implements KeyStoreOpener {
     /** Returns whether the next call gets another provider than {@code failed}. */
     @SuppressWarnings("ReferenceEquality") // Providers of one token are equal as maps.
     private synchronized boolean discard(Provider failed) {
-        if (provider == failed && replacements.take(System.nanoTime())) {
+        if (provider == failed && replacements.take(System.nanoTime(), loaded != null)) {
             provider = null;
             loaded = null;
             // The next login presents the PIN, which may have changed, so only one call at a time may try it.

@@ -11,20 +11,18 @@ final class ProviderReplacements {
     private static final int WITHOUT_PAUSE = 3;
     private static final long PAUSE_NANOS_MIN = TimeUnit.SECONDS.toNanos(1);
     private static final long PAUSE_NANOS_MAX = TimeUnit.MINUTES.toNanos(5);
-    /** A time without failures, after which the next one is a new outage. */
-    private static final long QUIET_NANOS = TimeUnit.MINUTES.toNanos(10);
+    /** A failure after a provider has worked for this long is a new outage. */
+    private static final long WORKED_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     private int count;
     private long pauseNanos;
     private long replacedNanos;
-    private long failedNanos;
 
-    /** Call at each failure. Returns whether the provider may be replaced now. */
-    boolean take(long nowNanos) {
-        if (nowNanos - failedNanos >= QUIET_NANOS) {
+    /** Returns whether a provider that has failed may be replaced now. */
+    boolean take(long nowNanos, boolean hasLoggedIn) {
+        if (hasLoggedIn && nowNanos - replacedNanos >= WORKED_NANOS) {
             count = 0;
         }
-        failedNanos = nowNanos;
         if (count >= WITHOUT_PAUSE && nowNanos - replacedNanos < pauseNanos) {
             return false;
         }

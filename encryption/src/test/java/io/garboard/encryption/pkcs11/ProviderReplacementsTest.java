@@ -1,7 +1,7 @@
 package io.garboard.encryption.pkcs11;
 
-import static java.util.concurrent.TimeUnit.HOURS;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.MINUTES;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.stream.LongStream;
@@ -14,7 +14,7 @@ class ProviderReplacementsTest {
     @Test
     void aTokenThatFailsTenCallsASecondIsTriedAnewEveryFewMinutes() {
         long inAnHour = LongStream.range(0, 36_000)
-                .filter(call -> replacements.take(MILLISECONDS.toNanos(100 * call)))
+                .filter(call -> replacements.take(MILLISECONDS.toNanos(100 * call), false))
                 .count();
 
         assertThat(inAnHour).isBetween(12L, 25L);
@@ -22,9 +22,8 @@ class ProviderReplacementsTest {
 
     @Test
     void eachNewOutageGetsAProviderAtOnce() {
-        for (int hour = 0; hour < 100; hour++) {
-            assertThat(replacements.take(HOURS.toNanos(hour))).isTrue();
-            assertThat(replacements.take(HOURS.toNanos(hour))).isTrue();
+        for (int minute = 0; minute < 100; minute++) {
+            assertThat(replacements.take(MINUTES.toNanos(minute), true)).isTrue();
         }
     }
 }

@@ -36,7 +36,10 @@ public final class MemberCheck implements Check {
     public void run(Consumer<Problem> found) {
         WitnessStatus witness = member.metrics().witness();
         if (!member.hasLeader()) {
-            found.accept(noLeader(witness));
+            found.accept(NO_LEADER);
+            if (witness.state() == WitnessStatus.State.BEHIND) {
+                found.accept(waitsFor(witness.other()));
+            }
         }
         if (witness.state() != WitnessStatus.State.IGNORED
                 && !witness.obstacle().isEmpty()) {
@@ -69,16 +72,14 @@ public final class MemberCheck implements Check {
         }
     }
 
-    static Problem noLeader(WitnessStatus witness) {
-        if (witness.state() != WitnessStatus.State.BEHIND) {
-            return NO_LEADER;
-        }
-        String other = witness.other();
+    /** It has a subject, so that it stands beside the advice of the checks that know the recovery commands. */
+    private Problem waitsFor(String other) {
         return ProblemCode.NO_QUORUM
-                .of("This member waits for " + other + ", which has gone on alone and may have later writes")
+                .of(name + " waits for " + other + ", which has gone on alone and may have later writes")
+                .about(other)
                 .withNextStep(
                         "Start " + other + " with its disk, and check the network. If it is lost for good, restore"
-                                + " the newest backup: continue-from with this member loses every write that " + other
+                                + " the newest backup: to continue from " + name + " loses every write that " + other
                                 + " took alone.");
     }
 

@@ -2,6 +2,7 @@ package io.garboard.core.mvcc;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import com.google.protobuf.ByteString;
 import io.garboard.core.row.CopyMark;
 import io.garboard.core.row.KeyValueRow;
 import io.garboard.core.row.Revision;
@@ -13,7 +14,6 @@ import io.garboard.spi.storage.StateMachineStorage;
 import io.garboard.spi.storage.StorageException;
 import io.garboard.spi.storage.WriteBatch;
 import java.nio.ByteBuffer;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -66,11 +66,13 @@ public record RevisionBumps(BufferedStorage storage, MvccStore store) {
     public static void write(StateMachineStorage backend, long restored, long revision) throws StorageException {
         WriteBatch batch = new WriteBatch();
         if (revision - 1 > restored) {
-            // The compaction removes this tombstone, so it does no harm if there is no such key.
-            batch.put(
-                    Tables.KEY,
-                    Revision.tombstoneKey(revision - 1, 0),
-                    KeyValueRow.encodeTombstone(CopyMark.KEY.toByteArray()));
+            // The compaction removes these tombstones, so they do no harm if there are no such keys.
+            for (int sub = 0; sub < CopyMark.KEYS.size(); sub++) {
+                batch.put(
+                        Tables.KEY,
+                        Revision.tombstoneKey(revision - 1, sub),
+                        KeyValueRow.encodeTombstone(CopyMark.KEYS.get(sub).toByteArray()));
+            }
         }
         batch.put(Tables.KEY, Revision.key(revision, 0), new byte[0]);
         batch.put(Tables.META, Compactor.SCHEDULED, Revision.key(revision, 0));
@@ -82,9 +84,10 @@ public record RevisionBumps(BufferedStorage storage, MvccStore store) {
         if (revision == 0) {
             storage.put(Tables.META, DUE_ROW.getBytes(US_ASCII), new byte[] {1});
         } else if (read(storage.readWaiting(), DUE_ROW) != null) {
-            if (store.existsInAppliedState(CopyMark.KEY)) {
-                store.deleteKeys(List.of(CopyMark.KEY.toByteArray()));
-            }
+            store.deleteKeys(CopyMark.KEYS.stream()
+                    .filter(store::existsInAppliedState)
+                    .map(ByteString::toByteArray)
+                    .toList());
             bump(Math.max(revision, store.appliedRevision() + 1));
         }
     }

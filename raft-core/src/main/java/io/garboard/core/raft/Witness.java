@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Witness {
 
-    /** How many election timeouts a leader waits for its claim, for the follower's disk, or for its own. */
+    /** How many election timeouts a leader waits for its claim, or for the follower's disk. */
     private static final int PATIENCE_ELECTIONS = 3;
 
     /** The pause between reads while nothing is to be done, in election timeouts. */
@@ -312,9 +312,9 @@ public final class Witness {
         if (++ticks % electionTicks == 0) {
             catchUpIndex = core.commitIndex();
         }
-        if (walStalledTicks >= patienceTicks() && newest != null && newest.kind() == Kind.BOTH) {
+        if (walStalledTicks >= electionTicks && newest != null && newest.kind() == Kind.BOTH) {
             // The follower would otherwise wait for this disk forever.
-            requireLeader().resign(0, LeadershipMove.SLOW_DISK);
+            requireLeader().resign(otherId(), LeadershipMove.SLOW_DISK);
         } else if (isAlone) {
             requireLeader().quorumChanged();
         }

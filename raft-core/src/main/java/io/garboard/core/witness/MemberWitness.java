@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -31,6 +32,7 @@ public final class MemberWitness implements WitnessPort, AutoCloseable {
     private final WalIdentity self;
     private final ClusterMembership members;
     private final String location;
+    private final Function<Throwable, String> errorText;
     private final WitnessFiles files;
     private final Worker worker;
 
@@ -46,7 +48,8 @@ public final class MemberWitness implements WitnessPort, AutoCloseable {
         this.self = self;
         this.members = members;
         this.location = store.location();
-        this.files = new WitnessFiles(store.files(), self.memberId(), random);
+        this.files = new WitnessFiles(store, self.memberId(), random);
+        this.errorText = store.errorText();
         this.worker = threads.worker("witness", 1, Integer.MAX_VALUE);
     }
 
@@ -82,8 +85,8 @@ public final class MemberWitness implements WitnessPort, AutoCloseable {
             WitnessRecord found = null;
             try {
                 found = read(pair);
-            } catch (IOException e) {
-                obstacle = String.valueOf(e.getMessage());
+            } catch (IOException | RuntimeException e) {
+                obstacle = errorText.apply(e);
             }
             done.accept(found);
         });
@@ -103,9 +106,9 @@ public final class MemberWitness implements WitnessPort, AutoCloseable {
             boolean isCreated = false;
             try {
                 isCreated = files.create(record);
-            } catch (IOException e) {
-                obstacle = String.valueOf(e.getMessage());
-                LOG.warn("witness: cannot create record {}: {}", record.number(), e.getMessage());
+            } catch (IOException | RuntimeException e) {
+                obstacle = errorText.apply(e);
+                LOG.warn("witness: cannot create record {}: {}", record.number(), obstacle);
             }
             if (isCreated) {
                 newest = record;
@@ -165,7 +168,7 @@ public final class MemberWitness implements WitnessPort, AutoCloseable {
                     LOG.info("witness: the members that were forced out can no longer go on alone");
                 }
             }
-        } catch (IOException e) {
+        } catch (IOException | RuntimeException e) {
             // The backups report the store's outage.
             worker.executeAfter(END_RETRY_NANOS, this::tryEndingForcedOut);
         }

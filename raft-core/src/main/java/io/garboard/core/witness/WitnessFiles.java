@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -28,14 +29,16 @@ final class WitnessFiles {
     record Found(WitnessRecord record, String obstacle) {}
 
     private final BackupStore store;
+    private final Function<Throwable, String> errorText;
     private final long memberId;
     private final LongSupplier random;
 
     /** The last record that is known to exist, although a stale listing may lack it. */
     private String seen = "";
 
-    WitnessFiles(BackupStore store, long memberId, LongSupplier random) {
-        this.store = store;
+    WitnessFiles(WitnessStore store, long memberId, LongSupplier random) {
+        this.store = store.files();
+        this.errorText = store.errorText();
         this.memberId = memberId;
         this.random = random;
     }
@@ -49,7 +52,7 @@ final class WitnessFiles {
                 return new Found(parse(series, number), "");
             } catch (IOException e) {
                 seen = "";
-                unreadable = series.record(number) + " cannot be read (" + e.getMessage() + "), and ";
+                unreadable = series.record(number) + " cannot be read (" + errorText.apply(e) + "), and ";
             }
         }
         String obstacle = number == Series.LAST ? "no record can follow it" : trial(series, number, otherId, otherName);
@@ -130,7 +133,7 @@ final class WitnessFiles {
             try {
                 var unused = content(series.trial(number, otherId, stage));
             } catch (IOException e) {
-                return "the trial file of " + otherName + " cannot be read (" + e.getMessage()
+                return "the trial file of " + otherName + " cannot be read (" + errorText.apply(e)
                         + "). Both members need --witness, the same backup key, and the same store, written the same way";
             }
         }
@@ -139,6 +142,19 @@ final class WitnessFiles {
 
     private boolean refusesSecondCreation(String name) throws IOException {
         byte[] content = "trial\n".getBytes(US_ASCII);
-        return !store.createExclusive(name, content) || !store.createExclusive(name, content);
+        // The file may have been made with a wrong key, which the operator has corrected since.
+        if (!store.createExclusive(name, content) && !isReadable(name)) {
+            store.delete(name);
+            var unused = store.createExclusive(name, content);
+        }
+        return !store.createExclusive(name, content);
+    }
+
+    private boolean isReadable(String name) {
+        try {
+            return !content(name).isEmpty();
+        } catch (IOException e) {
+            return false;
+        }
     }
 }

@@ -57,11 +57,16 @@ class RevisionBumpsTest {
     @Test
     void theBumpOfARestoreEndsAMigration() throws Exception {
         StateFixture member = fixture();
-        Command mark = Command.newBuilder()
-                .setPut(PutRequest.newBuilder().setKey(CopyMark.KEY))
-                .build();
+        member.apply(
+                1,
+                1,
+                CopyMark.KEYS.stream()
+                        .map(key -> Command.newBuilder()
+                                .setPut(PutRequest.newBuilder().setKey(key))
+                                .build())
+                        .toList());
 
-        member.apply(1, 1, List.of(mark, bump(0), bump(1_000)));
+        member.apply(2, 1, List.of(bump(0), bump(1_000)));
 
         assertThat(member.store.keys()).isZero();
         assertThat(member.store.currentRevision()).isEqualTo(1_000);

@@ -371,6 +371,12 @@ final class CoreSimulation {
         for (CoreDriver member : members.values()) {
             checkLeader(member);
             checkApplied(member);
+            if (member.core().witness().isAlone()) {
+                WitnessRecord newest = witness.newest(member.series(), 0);
+                require(
+                        newest.number() == 0 || newest.namesOnly(member.id()),
+                        member.core() + " is alone beside " + newest);
+            }
             for (ReadState answer : member.readStates) {
                 readsAnswered++;
                 require(

@@ -36,11 +36,13 @@ final class CoreWitness {
         String series = member.series();
         if (request instanceof Witness.Create create && fails()) {
             reply.accept(() -> core.witness().created(false));
-            land(create.record(), random.nextInt(8));
+            after(1 + random.nextInt(8), () -> create(create.record()));
         } else if (request instanceof Witness.Create create) {
             pending.add(() -> {
                 boolean isCreated = create(create.record());
-                reply.accept(() -> core.witness().created(isCreated));
+                after(
+                        fails() ? random.nextInt(60) : 0,
+                        () -> reply.accept(() -> core.witness().created(isCreated)));
             });
         } else {
             pending.add(() -> {
@@ -54,14 +56,12 @@ final class CoreWitness {
         return isFaulty && random.nextInt(5) == 0;
     }
 
-    private void land(WitnessRecord record, int stepsLater) {
-        pending.add(() -> {
-            if (stepsLater > 0) {
-                land(record, stepsLater - 1);
-            } else {
-                create(record);
-            }
-        });
+    private void after(int steps, Runnable event) {
+        if (steps == 0) {
+            event.run();
+        } else {
+            pending.add(() -> after(steps - 1, event));
+        }
     }
 
     WitnessRecord newest(String series, int hidden) {

@@ -20,6 +20,8 @@ class WitnessFilesTest {
 
     private static final Series SERIES = Series.of("witness_00_", 1, -2, 0);
 
+    private static final byte[] OTHER_KEY = {};
+
     private final Store store = new Store();
     private final WitnessFiles one = files(store, 1);
     private final WitnessFiles two = files(store, -2);
@@ -30,7 +32,9 @@ class WitnessFilesTest {
 
         @Override
         public InputStream open(String name) throws IOException {
-            if (!files.containsKey(name)) {
+            if (files.get(name) == OTHER_KEY) {
+                throw new IOException("it needs another key");
+            } else if (!files.containsKey(name)) {
                 throw new NoSuchFileException(name);
             }
             return new ByteArrayInputStream(files.get(name));
@@ -48,7 +52,8 @@ class WitnessFilesTest {
 
         @Override
         public void delete(String name) {
-            throw new AssertionError();
+            assertThat(Series.Name.parse(name)).isEmpty();
+            files.remove(name);
         }
 
         @Override
@@ -66,7 +71,8 @@ class WitnessFilesTest {
     }
 
     private static WitnessFiles files(BackupStore store, long id) {
-        return new WitnessFiles(store, id, new SplittableRandom(id)::nextLong);
+        return new WitnessFiles(
+                new WitnessStore(store, "", Throwable::getMessage), id, new SplittableRandom(id)::nextLong);
     }
 
     private static WitnessRecord claim(long number, long id) {
@@ -83,6 +89,13 @@ class WitnessFilesTest {
 
     @Test
     void theTrialPassesInAStoreThatBothSee() throws Exception {
+        assertThat(afterTrial(two).record().kind()).isEqualTo(Kind.TRIED);
+    }
+
+    @Test
+    void theTrialPassesOnceAWrongKeyIsCorrected() throws Exception {
+        store.files.put(SERIES.trial(0, -2, "trial"), OTHER_KEY);
+
         assertThat(afterTrial(two).record().kind()).isEqualTo(Kind.TRIED);
     }
 

@@ -6,6 +6,7 @@ import io.garboard.backup.BackupTask;
 import io.garboard.backup.EncryptedStore;
 import io.garboard.backup.PendingEncryption;
 import io.garboard.backup.SavedMember;
+import io.garboard.config.ErrorText;
 import io.garboard.core.datadir.BackendOpener;
 import io.garboard.core.datadir.Name;
 import io.garboard.core.member.RaftMember;
@@ -53,6 +54,9 @@ final class BackupWiring implements AutoCloseable {
 
     /** The options that say where a store is. Others, such as the files with credentials, may differ among members. */
     private static final List<String> LOCATION_OPTIONS = List.of("endpoint", "bucket", "prefix", "path");
+
+    /** The witness makes one call at a time, so a call on a dead connection delays a failover by this much. */
+    private static final Duration WITNESS_TIMEOUT = Duration.ofSeconds(5);
 
     private final @Nullable BackupConfig backup;
     private final @Nullable BackupStore store;
@@ -118,7 +122,7 @@ final class BackupWiring implements AutoCloseable {
         String location = LOCATION_OPTIONS.stream()
                 .map(name -> options.getOrDefault(name, ""))
                 .collect(Collectors.joining("\n", backup.store() + "\n", ""));
-        return new WitnessStore(store, location);
+        return new WitnessStore(BackupProviders.withTimeout(store, backup, WITNESS_TIMEOUT), location, ErrorText::of);
     }
 
     /** Returns the interval between incremental backups, or zero if backups are not configured. */

@@ -161,7 +161,7 @@ final class SimulatedWitness {
     // ---- what a member sees ----
 
     WitnessStore storeOf(long memberId) {
-        return new WitnessStore(new View(memberId), "simulated");
+        return new WitnessStore(new View(memberId), "simulated", Throwable::getMessage);
     }
 
     long drawDelayNanos() {

@@ -1,6 +1,7 @@
 package io.garboard.core.row;
 
 import com.google.protobuf.ByteString;
+import java.util.List;
 
 /**
  * The key that marks a cluster as a live copy of another one during a migration. Leases do not expire in a Garboard
@@ -16,6 +17,9 @@ public final class CopyMark {
      * snapshots from which it recovers after a disaster. Those must not become copies.
      */
     public static final ByteString SAVING_KEY = ByteString.copyFromUtf8("/garboard/saving-copy");
+
+    /** Both keys, sorted. */
+    public static final List<ByteString> KEYS = List.of(KEY, SAVING_KEY);
 
     private CopyMark() {}
 

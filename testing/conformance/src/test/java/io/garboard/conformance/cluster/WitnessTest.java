@@ -72,7 +72,7 @@ class WitnessTest extends SelfManagedMembers {
         }
         alone.kill();
         start(stale);
-        awaitStatus(stale, "waits for m1, which has gone on alone");
+        awaitStatus(stale, "m2 waits for m1, which has gone on alone", "NEW-ID");
         stale.kill();
         start(alone);
         assertThat(keys(alone)).contains("k3");
@@ -118,6 +118,5 @@ class WitnessTest extends SelfManagedMembers {
                     .replaceAll("\\s+", " ");
             return List.of(texts).stream().allMatch(last[0]::contains);
         });
-        System.out.println(last[0]);
     }
 }

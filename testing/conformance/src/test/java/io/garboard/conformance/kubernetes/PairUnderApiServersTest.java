@@ -28,6 +28,7 @@ class PairUnderApiServersTest {
     private Path directory;
 
     @Test
+    @SuppressWarnings("try") // the second API server is lost before the end
     void eitherMachineMayBeLost() throws Exception {
         assumeThat(Binaries.isInstalled("kube-apiserver"))
                 .as("kube-apiserver on the PATH")
