@@ -81,6 +81,19 @@ class WitnessTest {
     }
 
     @Test
+    void aFollowerDoesNotClaimWhileItsLogAddsAVoter() {
+        one.proposeConfig(Membership.ofVoters(1L, 2L, 3L));
+        cluster.deliver(message -> message.from() == 1);
+
+        for (int i = 0; i < 100; i++) {
+            two.tick();
+            store.settle();
+        }
+
+        assertThat(store.claims).isZero();
+    }
+
+    @Test
     void aLeaderThatIsAloneConfirmsNoReadOnceAThirdVoterIsCommitted() {
         letOneGoOnAlone();
         RaftCore core = one.core();
