@@ -98,9 +98,9 @@ public final class YamlSection {
         return sections;
     }
 
-    /** Returns the scalar value of a required key. */
+    /** Returns the scalar value of a required key, with {@link ConfigDirectory} expanded. */
     public String text(String key) throws InvalidConfigException {
-        return scalar(required(key), key);
+        return ConfigDirectory.expand(scalar(required(key), key), file);
     }
 
     public List<String> texts(String key, List<String> fallback) throws InvalidConfigException {

@@ -1,5 +1,6 @@
 package io.garboard.server.config;
 
+import io.garboard.config.ConfigDirectory;
 import io.garboard.config.TextFiles;
 import io.garboard.config.YamlDocument;
 import io.garboard.server.flags.Flag;
@@ -50,7 +51,9 @@ final class ConfigFile {
     static FlagValues read(Path file, UnaryOperator<String> texts, FlagValues beside, List<String> warnings)
             throws ConfigException {
         ConfigFile reader = parse(file, warnings);
-        FlagValues inFile = reader.values.build().mapTexts(texts);
+        FlagValues inFile = reader.values
+                .build()
+                .mapTexts(texts.andThen(text -> ConfigDirectory.expand(text, file.toString()))::apply);
         FlagValues all = inFile.withOwnOf(beside);
         for (Flag flag : ServerFlags.all()) {
             if (!inFile.isEmpty(flag.name()) && !inFile.hasSameValue(flag.name(), all)) {
