@@ -1,5 +1,7 @@
 package io.garboard.proxy.tls;
 
+import com.google.common.hash.Hasher;
+import com.google.common.hash.Hashing;
 import com.linecorp.armeria.common.TlsKeyPair;
 import com.linecorp.armeria.common.TlsProvider;
 import com.linecorp.armeria.server.ServerBuilder;
@@ -115,22 +117,30 @@ public final class ReloadingTls implements TlsProvider {
                 .tag("use", use)
                 .register(registry);
         if (config.hasCertificate()) {
-            registerExpiry(
-                    registry,
-                    use,
-                    "certificate",
-                    () -> expiry(identity.get().orElseThrow().certificateChain()));
+            registerFile(registry, use, "certificate", this::chain);
         }
         if (config.trustedCaFile() != null) {
-            registerExpiry(registry, use, "ca", () -> expiry(trusted.get()));
+            registerFile(registry, use, "ca", trusted::get);
         }
     }
 
-    private static void registerExpiry(MeterRegistry registry, String use, String file, Supplier<Number> seconds) {
-        Gauge.builder(MetricNames.TLS_EXPIRY, seconds)
+    private static void registerFile(
+            MeterRegistry registry, String use, String file, Supplier<List<X509Certificate>> loaded) {
+        Gauge.builder(MetricNames.TLS_EXPIRY, () -> expiry(loaded.get()))
                 .description("When the first certificate of a TLS file expires.")
                 .tags("use", use, "file", file)
                 .register(registry);
+        Gauge.builder(MetricNames.TLS_HASH, () -> hash(loaded.get()))
+                .description("A hash of the certificates that are in use from a TLS file.")
+                .tags("use", use, "file", file)
+                .register(registry);
+    }
+
+    /** Returns the value of {@link MetricNames#TLS_HASH}. It has 48 bits, which a gauge holds exactly. */
+    public static long hash(List<X509Certificate> certificates) {
+        Hasher hasher = Hashing.sha256().newHasher();
+        certificates.forEach(certificate -> hasher.putBytes(certificate.getSignature()));
+        return hasher.hash().asLong() >>> 16;
     }
 
     private static long expiry(List<X509Certificate> certificates) {

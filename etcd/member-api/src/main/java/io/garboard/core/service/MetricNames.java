@@ -28,6 +28,7 @@ public final class MetricNames {
     public static final String QUOTA_USED = "garboard_quota_used_bytes";
     public static final String SUGGESTED_MEMORY_LIMIT = "garboard_suggested_memory_limit_bytes";
     public static final String TLS_EXPIRY = "garboard_tls_expiry_timestamp_seconds";
+    public static final String TLS_HASH = "garboard_tls_certificates_hash";
     public static final String TLS_RELOAD_FAILED = "garboard_tls_reload_failed";
 
     private MetricNames() {}
