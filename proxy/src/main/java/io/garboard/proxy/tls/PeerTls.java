@@ -35,6 +35,19 @@ public final class PeerTls {
 
     /** From now on, tries each change of the files as the peers will. Pass this member's own peer URLs. */
     public void tryRenewals(List<String> peerUrls) {
+        PeerTrial first = newTrial(peerUrls);
+        first.run(Instant.now());
+        trial = first;
+    }
+
+    /** Says why a peer with this member's settings would refuse its certificates. */
+    public Optional<String> anyFault(List<String> peerUrls) {
+        PeerTrial once = newTrial(peerUrls);
+        once.run(Instant.now());
+        return once.firstFailure();
+    }
+
+    private PeerTrial newTrial(List<String> peerUrls) {
         List<String> hosts = peerUrls.stream()
                 .filter(url -> url.startsWith(HTTPS))
                 // Not java.net.URI, which finds no host in a name with an underscore.
@@ -42,9 +55,7 @@ public final class PeerTls {
                         .replaceFirst(":\\d+/?$", "")
                         .replaceAll("[\\[\\]]", ""))
                 .toList();
-        PeerTrial first = new PeerTrial(config, allowed, server, client, hosts);
-        first.run(Instant.now());
-        trial = first;
+        return new PeerTrial(config, allowed, server, client, hosts);
     }
 
     /** Says why the peers would refuse this member's next connection, after {@link #tryRenewals}. */

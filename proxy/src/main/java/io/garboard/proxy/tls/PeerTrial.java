@@ -33,6 +33,7 @@ final class PeerTrial {
     private final Set<String> passed = new HashSet<>();
     private List<?> tried = List.of();
     private @Nullable String found;
+    private @Nullable String firstFailure;
 
     private volatile @Nullable String fault;
 
@@ -49,6 +50,11 @@ final class PeerTrial {
     /** Says why the peers would refuse the loaded certificates. Does not block. */
     Optional<String> fault() {
         return Optional.ofNullable(fault);
+    }
+
+    /** Returns the first test that ever failed, whether or not it counts. */
+    synchronized Optional<String> firstFailure() {
+        return Optional.ofNullable(firstFailure);
     }
 
     /** Tries the files if they have changed, or have failed: a certificate that is not valid yet passes later. */
@@ -90,8 +96,10 @@ final class PeerTrial {
             test.run();
             passed.add(what + name);
         } catch (CertificateException e) {
+            String failure = "the certificate in " + what + ": " + e.getMessage();
+            firstFailure = firstFailure == null ? failure : firstFailure;
             if (found == null && passed.contains(what + name)) {
-                found = "the certificate in " + what + ": " + e.getMessage();
+                found = failure;
             }
         }
     }

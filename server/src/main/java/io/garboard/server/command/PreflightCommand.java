@@ -26,6 +26,7 @@ import io.garboard.server.config.ProxyFlags;
 import io.garboard.server.config.ServerConfig;
 import io.garboard.server.config.UpstreamProxyConfig;
 import io.garboard.server.flags.FlagException;
+import io.garboard.server.wiring.FirstStartChecks;
 import io.garboard.server.wiring.ImportChecks;
 import io.garboard.server.wiring.OpenPorts;
 import io.garboard.server.wiring.Preflight;
@@ -53,7 +54,7 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "preflight",
         description = {
-            "Check beside a running etcd whether Garboard can import it on this node, or beside a running Garboard member or proxy whether this version can take its place. Changes nothing.",
+            "Check beside a running etcd whether Garboard can import it on this node, or beside a running Garboard member or proxy whether this version can take its place. With --config-file and no data yet, check a member before its first start. Changes nothing.",
             "The exit code is 0 if all checks pass, and 4 if one fails."
         })
 final class PreflightCommand implements Callable<Integer> {
@@ -108,7 +109,8 @@ final class PreflightCommand implements Callable<Integer> {
         PodManifest pod = settings();
         check("flags", () -> flags(pod));
         boolean upgrades = proxy != null || (config != null && new ImportChecks(config).isImported());
-        if (!upgrades) {
+        boolean isFirstStart = configFile != null && config != null && new FirstStartChecks(config).apply();
+        if (!upgrades && !isFirstStart) {
             check("members", this::members);
         }
         if (proxy != null) {
@@ -121,16 +123,30 @@ final class PreflightCommand implements Callable<Integer> {
             check("ports", () -> clientPorts(flags.api(), flags.generatedConsoleToken()));
             check("peer port", () -> peerPort(flags));
             check("certificates", () -> local.certificates(Instant.now()));
-            if (!upgrades) {
+            if (isFirstStart) {
+                checkFirstStart(new FirstStartChecks(config));
+            } else if (!upgrades) {
                 checkImport(local, pod);
             }
         }
         output.result(
                 hasFailed
                         ? "Not ready: correct what has failed, and run this again"
-                        : "Ready for the " + (upgrades ? "upgrade" : "import"),
+                        : "Ready for the "
+                                + (upgrades
+                                        ? "upgrade"
+                                        : isFirstStart ? "first start, with no data to import" : "import"),
                 json.put("ready", !hasFailed));
         return hasFailed ? FAILED : 0;
+    }
+
+    private void checkFirstStart(FirstStartChecks first) throws IOException {
+        if (!hasFailed) {
+            first.peerWarning().ifPresent(output::warn);
+        }
+        check("addresses", first::addresses);
+        check("backup store", first::backupStore);
+        first.volumeWarning().ifPresent(output::warn);
     }
 
     private void checkImport(ImportChecks local, PodManifest pod) {

@@ -25,6 +25,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -90,6 +91,10 @@ public final class Preflight {
 
     /** Returns a warning if the data directory's volume can be full before the quota refuses a runaway's writes. */
     public static Optional<String> volumeWarning(ServerConfig config) {
+        return volumeWarning(config, config.dataDir());
+    }
+
+    static Optional<String> volumeWarning(ServerConfig config, Path onVolume) {
         MemberConfig member;
         try {
             member = StartChecks.member(config);
@@ -98,7 +103,7 @@ public final class Preflight {
             return Optional.empty();
         }
         // The size is 0 if it is unknown.
-        long volumeMib = config.dataDir().toFile().getTotalSpace() >> 20;
+        long volumeMib = onVolume.toFile().getTotalSpace() >> 20;
         long quotaMib = member.quotaBytes() >> 20;
         long walMib = config.walDir() == null ? member.node().retention().logBytesMax() >> 20 : 0;
         if (volumeMib == 0 || quotaMib < 0 || volumeMib >= QUOTAS_PER_VOLUME_MIN * quotaMib + walMib) {
@@ -127,15 +132,24 @@ public final class Preflight {
 
     /** Binds all listen URLs. TCP ports are held together, which also detects two flags that use the same port. */
     static void checkListeners(ServerConfig config) throws IOException {
+        checkListeners(config, url -> true);
+    }
+
+    /** Leaves out Unix sockets, whose test deletes a file. */
+    static void checkTcpListeners(ServerConfig config) throws IOException {
+        checkListeners(config, url -> !url.scheme().isUnix());
+    }
+
+    private static void checkListeners(ServerConfig config, Predicate<ListenUrl> which) throws IOException {
         ProxyConfig api = config.proxy().api();
         PeerConfig peers = config.proxy().peers(StartChecks.ANY_MEMBER);
         List<ServerSocketChannel> bound = new ArrayList<>();
         try {
-            bind("--listen-peer-urls", peers.listenUrls(), peers.reusePort(), bound);
-            bind("--listen-metrics-urls", api.metricsUrls(), false, bound);
-            bind("--listen-client-urls", api.clientUrls(), api.reusePort(), bound);
-            bind("--listen-client-http-urls", api.httpUrls(), api.reusePort(), bound);
-            bind("--console-listen-url", api.consoleUrls(), false, bound);
+            bind("--listen-peer-urls", peers.listenUrls(), peers.reusePort(), which, bound);
+            bind("--listen-metrics-urls", api.metricsUrls(), false, which, bound);
+            bind("--listen-client-urls", api.clientUrls(), api.reusePort(), which, bound);
+            bind("--listen-client-http-urls", api.httpUrls(), api.reusePort(), which, bound);
+            bind("--console-listen-url", api.consoleUrls(), false, which, bound);
         } finally {
             for (ServerSocketChannel socket : bound) {
                 socket.close();
@@ -143,11 +157,16 @@ public final class Preflight {
         }
     }
 
-    private static void bind(String flag, List<ListenUrl> urls, boolean reusePort, List<ServerSocketChannel> bound)
+    private static void bind(
+            String flag,
+            List<ListenUrl> urls,
+            boolean reusePort,
+            Predicate<ListenUrl> which,
+            List<ServerSocketChannel> bound)
             throws IOException {
         // URLs of one flag may share an address.
         Set<InetSocketAddress> addresses = new HashSet<>();
-        for (ListenUrl url : urls) {
+        for (ListenUrl url : urls.stream().filter(which).toList()) {
             try {
                 if (url.scheme().isUnix()) {
                     bindUnix(Path.of(url.path()));
