@@ -90,6 +90,10 @@
       <scope>runtime</scope>
     </dependency>
     <dependency>
+      <groupId>software.amazon.awssdk</groupId>
+      <artifactId>profiles</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.garboard</groupId>
       <artifactId>backend-sqlite</artifactId>
       <scope>runtime</scope>

@@ -3,6 +3,7 @@ package io.garboard.encryption.local;
 import io.garboard.config.TextFiles;
 import io.garboard.spi.files.DurableFiles;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
@@ -71,6 +72,23 @@ public final class LocalKeyFile {
             }
             DurableFiles.fsync(directoryOf(path));
             return keys.get(0).id();
+        } finally {
+            wipe(keys);
+        }
+    }
+
+    /** Returns the content of a new key file, for a short-lived command that stores it itself. */
+    public static String newText(InstantSource clock) {
+        LocalKey key = new LocalKeyFile(Path.of(""), new SecureRandom(), clock).newKey(1);
+        return new String(KeyFileFormat.write(List.of(key)), StandardCharsets.US_ASCII);
+    }
+
+    /** Returns whether the file, or its {@link #retired} file, has the key with this id. */
+    public boolean has(String id) throws IOException {
+        List<LocalKey> keys = new ArrayList<>(read());
+        try {
+            keys.addAll(readRetired());
+            return LocalKey.find(keys, id) != null;
         } finally {
             wipe(keys);
         }

@@ -5,10 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.garboard.encryption.local.LocalKeyFile;
 import io.garboard.proxy.tls.CertificateAuthority;
 import io.garboard.proxy.tls.CertificateAuthority.Issued;
+import io.garboard.server.kit.CertificateFile;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.security.SecureRandom;
 import java.time.InstantSource;
 import java.util.Base64;
 import java.util.List;
@@ -58,7 +56,7 @@ public record ReleaseSecrets(
             requireOwn(own, Map.of(), "is missing");
             Map<String, String> files = new TreeMap<>();
             for (String name : generated) {
-                files.put(name, newKeyFile());
+                files.put(name, LocalKeyFile.newText(clock));
             }
             return files;
         });
@@ -227,22 +225,6 @@ public record ReleaseSecrets(
                     + " release's Secrets yourself, or choose another release name");
         }
         return content;
-    }
-
-    /** Generates the content of a key file. The hook's temporary directory is in memory, so no key reaches a disk. */
-    private String newKeyFile() throws IOException {
-        Path directory = Files.createTempDirectory("garboard-key-");
-        try {
-            var unused = new LocalKeyFile(directory.resolve("key"), new SecureRandom(), clock).create();
-            return Files.readString(directory.resolve("key"));
-        } finally {
-            try (var files = Files.list(directory)) {
-                for (Path file : files.toList()) {
-                    Files.delete(file);
-                }
-            }
-            Files.delete(directory);
-        }
     }
 
     private static String kubeconfig(Map<String, String> admin) {

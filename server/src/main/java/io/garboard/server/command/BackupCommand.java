@@ -25,6 +25,7 @@ import io.garboard.lifecycle.restore.BackupRestoration;
 import io.garboard.lifecycle.restore.Bump;
 import io.garboard.proxy.api.BackupRequests;
 import io.garboard.server.config.ConfigException;
+import io.garboard.server.kit.KitSetup;
 import io.garboard.server.plugin.OtherProviders;
 import io.garboard.server.wiring.OfflineRestore;
 import io.garboard.spi.backup.BackupStore;
@@ -53,7 +54,7 @@ final class BackupCommand {
                 names = "--backup-config",
                 paramLabel = "FILE",
                 description =
-                        "The server's backup config, which names the store. The backup commands require it, unless a restore's --config-file names it.")
+                        "The server's backup config, which names the store. Default: the one in a restore's --config-file, or GARBOARDCTL_BACKUP_CONFIG.")
         private @Nullable Path config;
 
         @Spec(Spec.Target.MIXEE)
@@ -75,6 +76,21 @@ final class BackupCommand {
 
         boolean isGiven() {
             return config != null;
+        }
+
+        /** Whether the flag or its variable names a store. Another source overrides the variable. */
+        boolean isKnown() {
+            return configOr(null) != null;
+        }
+
+        private @Nullable Path configOr(@Nullable Path membersConfig) {
+            return new EtcdctlSettings(spec).kitFile(KitSetup.BACKUP_VARIABLE, config == null ? membersConfig : config);
+        }
+
+        /** Returns the file of {@code --encryption-config}, or else of its variable. */
+        @Nullable
+        Path encryptionConfig(@Nullable Path given) {
+            return new EtcdctlSettings(spec).kitFile(KitSetup.ENCRYPTION_VARIABLE, given);
         }
 
         boolean choosesLineage() {
@@ -139,7 +155,7 @@ final class BackupCommand {
         }
 
         BackupStore open(@Nullable Path pluginDir, @Nullable Path membersConfig) throws IOException {
-            Path file = config == null ? membersConfig : config;
+            Path file = configOr(membersConfig);
             if (file == null) {
                 throw new ParameterException(spec.commandLine(), "Missing required option: '--backup-config=FILE'");
             }

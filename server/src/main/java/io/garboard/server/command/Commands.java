@@ -96,6 +96,7 @@ public final class Commands implements Runnable {
         Map<String, Supplier<Object>> all = new LinkedHashMap<>();
         all.put("server", () -> ServerHelp.spec("garboard server"));
         all.put("proxy", () -> ServerHelp.spec("garboard proxy"));
+        all.put("init", () -> new InitCommand(environment));
         all.put("status", StatusCommand::new);
         all.put("snapshot", Commands::snapshotCommand);
         all.put("backup", BackupCommand::new);
@@ -103,6 +104,7 @@ public final class Commands implements Runnable {
         all.put("history", HistoryCommand::new);
         all.put("undelete", UndeleteCommand::new);
         all.put("keyring", KeyringCommand::new);
+        all.put("cert", CertCommand::new);
         all.put("preflight", PreflightCommand::new);
         all.put("migrate", MigrateCommand::new);
         all.put("space", SpaceCommand::new);

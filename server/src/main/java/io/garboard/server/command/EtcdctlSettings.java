@@ -18,7 +18,9 @@ final class EtcdctlSettings {
 
     EtcdctlSettings(CommandSpec command) {
         this.command = command;
-        this.environment = ((Commands) command.root().userObject()).environment;
+        // A mixin within a mixin reaches its command only through the command line.
+        this.environment =
+                ((Commands) command.commandLine().getCommandSpec().root().userObject()).environment;
     }
 
     /** Returns the flag's value, else the variable's, else null. An empty variable counts as unset, as in etcdctl. */
@@ -35,6 +37,13 @@ final class EtcdctlSettings {
     Path path(String flag, @Nullable Path given) {
         String text = text(flag, given);
         return text == null ? null : Path.of(text);
+    }
+
+    /** Returns the flag's file, else the one in a variable of a kit's {@code admin.env}, else null. */
+    @Nullable
+    Path kitFile(String variable, @Nullable Path given) {
+        String value = environment.getOrDefault(variable, "");
+        return given != null || value.isEmpty() ? given : Path.of(value);
     }
 
     boolean bool(String flag, @Nullable Boolean given, boolean otherwise) {

@@ -54,7 +54,8 @@ final class ExportCommand implements Callable<Integer> {
     @Option(
             names = "--encryption-config",
             paramLabel = "FILE",
-            description = "The encryption config of the server or proxy. It is read only if the data is encrypted.")
+            description =
+                    "The encryption config of the server or proxy. It is read only if the data is encrypted. Default: GARBOARDCTL_ENCRYPTION_CONFIG.")
     private @Nullable Path encryptionConfig;
 
     @Option(names = "--plugin-dir", paramLabel = "DIR", description = "Directory of plugins.")
@@ -87,9 +88,9 @@ final class ExportCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        if (paths.size() != (backups.isGiven() ? 1 : 2)) {
+        if (paths.size() != (readsBackups() ? 1 : 2)) {
             throw output.misuse("give SOURCE and PLAIN-FILE, or --backup-config and PLAIN-FILE");
-        } else if (!backups.isGiven() && (backups.choosesLineage() || point.isGiven())) {
+        } else if (!readsBackups() && (backups.choosesLineage() || point.isGiven())) {
             throw output.misuse("--to, --to-revision, --cluster and --timeline need --backup-config");
         }
         Path target = paths.get(paths.size() - 1);
@@ -114,12 +115,16 @@ final class ExportCommand implements Callable<Integer> {
         return 0;
     }
 
+    private boolean readsBackups() {
+        return backups.isGiven() || (paths.size() == 1 && backups.isKnown());
+    }
+
     private long write(Path source, Path target) throws IOException {
 
         // Temporary files go next to the target, because a container's /tmp may be small or count as memory.
         Path volume = Objects.requireNonNull(target.toAbsolutePath().getParent());
         DataDir stopped = DataDirectory.at(source, walDir);
-        if (!backups.isGiven() && !(Files.isDirectory(source) && DirState.isGarboards(stopped))) {
+        if (!readsBackups() && !(Files.isDirectory(source) && DirState.isGarboards(stopped))) {
             try (SavedState state = openSnapshotOrEtcd(source, volume)) {
                 if (Files.isDirectory(source) && state.voters() > 1) {
                     output.warn(StoppedMemberReader.ONE_OF_SEVERAL);
@@ -133,7 +138,7 @@ final class ExportCommand implements Callable<Integer> {
             flags.add("--plugin-dir=" + pluginDir);
         }
         ScratchMember.Settings scratch = OfflineRestore.scratch(flags);
-        if (!backups.isGiven()) {
+        if (!readsBackups()) {
             StoppedMemberReader.Content member = new StoppedMemberReader(scratch)
                     .read(stopped, volume, StoppedMemberReader.Purpose.EXPORT, output::warn);
             try (SavedState state = member.state()) {
@@ -164,7 +169,10 @@ final class ExportCommand implements Callable<Integer> {
         state.corruptionWarning().ifPresent(output::warn);
         revision = state.check().revision();
         return SnapshotDecryption.run(
-                state, target, new SnapshotDecryption.Keys(encryptionConfig, pluginDir, keepProxyEncryption));
+                state,
+                target,
+                new SnapshotDecryption.Keys(
+                        backups.encryptionConfig(encryptionConfig), pluginDir, keepProxyEncryption));
     }
 
     private void restore(ScratchMember member) throws IOException {

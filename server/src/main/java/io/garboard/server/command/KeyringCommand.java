@@ -60,10 +60,12 @@ final class KeyringCommand {
             @Mixin Output output,
             @Option(names = "--file", required = true, paramLabel = "FILE", description = KEY_FILE) Path path)
             throws IOException {
-        String id = file(path).addVersion();
-        output.result(
-                "key " + id + " added to " + path,
-                Output.object().put("file", path.toString()).put("keyId", id));
+        KitKeys.refuseCopy(path);
+        KitKeys.change(path, output, () -> {
+            String id = file(path).addVersion();
+            output.line("key " + id + " added to " + path);
+            return Output.object().put("file", path.toString()).put("keyId", id);
+        });
     }
 
     @Command(
@@ -74,13 +76,15 @@ final class KeyringCommand {
             @Option(names = "--file", required = true, paramLabel = "FILE", description = KEY_FILE) Path path)
             throws IOException {
         LocalKeyFile file = file(path);
-        var ids = file.retireOldVersions();
-        output.result(
-                ids.isEmpty()
-                        ? path + " has only one key"
-                        : "keys moved from " + path + " to " + file.retired() + ": " + String.join(", ", ids)
-                                + ". Keep that file beside the key file for as long as the keyring or a backup needs them",
-                Output.object().put("file", path.toString()).putPOJO("removed", ids));
+        KitKeys.change(path, output, () -> {
+            var ids = file.retireOldVersions();
+            output.line(
+                    ids.isEmpty()
+                            ? path + " has only one key"
+                            : "keys moved from " + path + " to " + file.retired() + ": " + String.join(", ", ids)
+                                    + ". Keep that file beside the key file for as long as the keyring or a backup needs them");
+            return Output.object().put("file", path.toString()).putPOJO("removed", ids);
+        });
     }
 
     private static String ask(MemberConnection member, String method) throws IOException {
@@ -96,7 +100,7 @@ final class KeyringCommand {
         }
     }
 
-    private static LocalKeyFile file(Path path) {
+    static LocalKeyFile file(Path path) {
         return new LocalKeyFile(path, new SecureRandom(), InstantSource.system());
     }
 

@@ -38,7 +38,8 @@ final class SourceFlags implements AutoCloseable {
     @Option(
             names = "--encryption-config",
             paramLabel = "FILE",
-            description = "The server's or proxies' encryption config, for encrypted values in backups and snapshots.")
+            description =
+                    "The server's or proxies' encryption config, for encrypted values in backups and snapshots. Default: GARBOARDCTL_ENCRYPTION_CONFIG.")
     private @Nullable Path encryptionConfig;
 
     @Option(names = "--plugin-dir", paramLabel = "DIR", description = BackupCommand.PLUGINS)
@@ -55,13 +56,13 @@ final class SourceFlags implements AutoCloseable {
         if (snapshot != null && backups.isGiven()) {
             throw output.misuse("give either --snapshot or --backup-config");
         }
-        if (backups.choosesLineage() && !backups.isGiven()) {
+        if (backups.choosesLineage() && !hasBackups()) {
             throw output.misuse("--cluster and --timeline need --backup-config");
         }
     }
 
     boolean hasBackups() {
-        return backups.isGiven();
+        return snapshot == null && backups.isKnown();
     }
 
     /** Whether every source is known to be the live cluster's own past. */
@@ -78,7 +79,8 @@ final class SourceFlags implements AutoCloseable {
      * cluster's history is left out, because its revisions may not match.
      */
     Sources open(LiveCluster cluster, Selection selection, boolean withProxyValues, Output output, Progress progress) {
-        SavedValues decryption = new SavedValues(encryptionConfig, pluginDir, withProxyValues);
+        SavedValues decryption =
+                new SavedValues(backups.encryptionConfig(encryptionConfig), pluginDir, withProxyValues);
         values = decryption;
         if (snapshot != null) {
             List<Segment> only = List.of(new SnapshotSegment(snapshot, skipHash, decryption, tempDir));
@@ -96,7 +98,7 @@ final class SourceFlags implements AutoCloseable {
             }
         };
         return new Sources(cluster, !backups.choosesLineage(), () -> {
-            if (segments == null && backups.isGiven()) {
+            if (segments == null && hasBackups()) {
                 BackupStore opened = backups.open(pluginDir);
                 store = opened;
                 segments = BackupSegment.of(opened, lineage(opened, cluster, selection), decryption, tempDir, observer);

@@ -10,7 +10,10 @@ import io.garboard.etcd.rpc.MaintenanceGrpc;
 import io.garboard.etcd.rpc.StatusResponse;
 import io.garboard.health.ProblemCode;
 import io.garboard.proxy.WaitingListeners;
+import io.garboard.proxy.api.KeyringRequests;
+import io.garboard.server.kit.KitSetup;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -19,6 +22,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
@@ -26,6 +30,8 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Spec;
 
 /** {@code garboard status}: queries every endpoint, each of which queries its peers. */
 @Command(
@@ -43,6 +49,10 @@ final class StatusCommand implements Callable<Integer> {
     @Mixin
     private final Output output = new Output();
 
+    @Spec
+    @SuppressWarnings("NullAway.Init") // picocli sets it
+    private CommandSpec spec;
+
     @Override
     public Integer call() throws IOException, InterruptedException {
         StatusReport report = new StatusQuery(this::askAll, InstantSource.system()).run(connection.endpoints());
@@ -55,8 +65,26 @@ final class StatusCommand implements Callable<Integer> {
             output.json(report.json().put(JsonFailure.FIELD, error));
             throw new JsonFailure.Printed(error);
         }
-        report.print(output);
-        return report.exitCode();
+        StatusReport whole = staleKit(report).map(report::withStaleKit).orElse(report);
+        whole.print(output);
+        return whole.exitCode();
+    }
+
+    /** Says why the keys of the kit in use could not restore a new backup. No member can know that. */
+    private Optional<String> staleKit(StatusReport report) {
+        Path config = new EtcdctlSettings(spec).kitFile(KitSetup.ENCRYPTION_VARIABLE, null);
+        // In an outage, another request would only delay the report.
+        if (config == null
+                || !report.overview().getEncrypted()
+                || !report.failures().isEmpty()) {
+            return Optional.empty();
+        }
+        try (MemberClient client = connection.open(String.join(",", connection.endpoints()), TIMEOUT, true)) {
+            return KitKeys.lacking(config, client.text(KeyringRequests.SERVICE + "/StatusJson"));
+        } catch (IOException e) {
+            output.warn("it is unknown whether " + config + " leads to the cluster's keys: " + ErrorText.of(e));
+            return Optional.empty();
+        }
     }
 
     private StatusQuery.Responses askAll(List<String> urls, boolean withUser) throws IOException, InterruptedException {

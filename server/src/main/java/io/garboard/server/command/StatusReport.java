@@ -3,6 +3,7 @@ package io.garboard.server.command;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.garboard.console.overview.Facts;
+import io.garboard.console.wire.Fact;
 import io.garboard.console.wire.Finding;
 import io.garboard.console.wire.MemberOverview;
 import io.garboard.console.wire.MemberOverview.Role;
@@ -15,6 +16,7 @@ import java.util.regex.Pattern;
 
 /** The output of {@code garboard status}. {@code failures} maps each endpoint that failed to its error. */
 public record StatusReport(OverviewResponse overview, Map<String, String> failures, Instant now) {
+    private static final String KIT = "kit";
     private static final int WARNING = 3;
     private static final int URGENT = 4;
     private static final Pattern LOCAL = Pattern.compile("unixs?:|(https?://)?(127\\.|localhost:|\\[::1])");
@@ -29,7 +31,26 @@ public record StatusReport(OverviewResponse overview, Map<String, String> failur
                 || !has(Role.LEADER)) {
             return URGENT;
         }
-        return overview.getFindingsCount() > 0 || has(Role.UNREACHABLE) || !failures.isEmpty() ? WARNING : 0;
+        return overview.getFindingsCount() > 0
+                        || has(Role.UNREACHABLE)
+                        || !failures.isEmpty()
+                        || staleKit().isPresent()
+                ? WARNING
+                : 0;
+    }
+
+    /** Adds that the keys in the directory of {@code garboard init} are out of date. */
+    StatusReport withStaleKit(String reason) {
+        OverviewResponse.Builder more = overview.toBuilder();
+        more.addFactsBuilder().setName(KIT).setText("OUT OF DATE: " + reason);
+        return new StatusReport(more.build(), failures, now);
+    }
+
+    private Optional<String> staleKit() {
+        return overview.getFactsList().stream()
+                .filter(fact -> fact.getName().equals(KIT))
+                .map(Fact::getText)
+                .findFirst();
     }
 
     /** Returns a hint on where to find the member's log, if an endpoint on this machine has not responded. */
@@ -77,9 +98,11 @@ public record StatusReport(OverviewResponse overview, Map<String, String> failur
             output.line(
                     exitCode() == URGENT
                             ? "A member or the leader is missing. Ask again in a few seconds for the details."
-                            : exitCode() == WARNING
-                                    ? "No problems, but not every member or endpoint has responded."
-                                    : "No problems.");
+                            : staleKit().isPresent()
+                                    ? "The cluster has no problems, but your kit is out of date."
+                                    : exitCode() == WARNING
+                                            ? "No problems, but not every member or endpoint has responded."
+                                            : "No problems.");
         }
     }
 
@@ -122,6 +145,7 @@ public record StatusReport(OverviewResponse overview, Map<String, String> failur
         if (overview.getBackupSavedMillis() > 0) {
             json.put("backupAgeSeconds", Math.max(0, now.toEpochMilli() - overview.getBackupSavedMillis()) / 1000);
         }
+        staleKit().ifPresent(reason -> json.put(KIT, reason));
         ArrayNode members = json.putArray("members");
         overview.getMembersList().forEach(member -> members.addObject()
                 .put("name", member.getName())

@@ -46,7 +46,7 @@ class DataSafetyRules {
             .resideOutsideOfPackages(
                     "io.garboard.core.wal",
                     "io.garboard.core.restore",
-                    "io.garboard.server.chart",
+                    "io.garboard.server.kit",
                     "io.garboard.server.command",
                     "io.garboard.server.logging",
                     "io.garboard.server.rehearsal",

@@ -1,4 +1,4 @@
-package io.garboard.server.chart;
+package io.garboard.server.kit;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -14,10 +14,10 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The certificates in one file of a Kubernetes Secret. The list is empty if the file is missing or invalid. */
-record CertificateFile(List<X509Certificate> certificates) {
+/** The certificates in one file of a kit or a Kubernetes Secret. The list is empty if the file is missing or invalid. */
+public record CertificateFile(List<X509Certificate> certificates) {
 
-    static CertificateFile of(@Nullable String pem) {
+    public static CertificateFile of(@Nullable String pem) {
         try {
             byte[] bytes = pem == null ? new byte[0] : pem.getBytes(UTF_8);
             return new CertificateFile(
@@ -31,12 +31,12 @@ record CertificateFile(List<X509Certificate> certificates) {
         }
     }
 
-    boolean hasIssuer(String name) {
+    public boolean hasIssuer(String name) {
         return certificates.stream()
                 .anyMatch(each -> each.getIssuerX500Principal().getName().equals(name));
     }
 
-    boolean isSignedBy(CertificateFile authority) {
+    public boolean isSignedBy(CertificateFile authority) {
         if (certificates.isEmpty() || authority.certificates.isEmpty()) {
             return false;
         }
@@ -48,12 +48,12 @@ record CertificateFile(List<X509Certificate> certificates) {
         }
     }
 
-    boolean covers(List<String> hosts) throws IOException {
+    public boolean covers(List<String> hosts) throws IOException {
         return hostsWith(hosts).equals(hostsWith(List.of()));
     }
 
     /** Returns the first certificate's subject alternative names plus {@code more}, without duplicates. */
-    List<String> hostsWith(List<String> more) throws IOException {
+    public List<String> hostsWith(List<String> more) throws IOException {
         try {
             Collection<List<?>> names = certificates.get(0).getSubjectAlternativeNames();
             Stream<String> own =

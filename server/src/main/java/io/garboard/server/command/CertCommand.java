@@ -1,0 +1,118 @@
+package io.garboard.server.command;
+
+import io.garboard.server.kit.ClusterList;
+import io.garboard.server.kit.KitCertificates;
+import io.garboard.server.kit.KitFiles;
+import io.garboard.server.kit.KitMember;
+import io.garboard.server.kit.Step;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The {@code garboard cert} commands, which replace the certificates in a kit. */
+@Command(name = "cert", description = "Renew the certificates that garboard init has issued, or rotate its CAs.")
+final class CertCommand {
+
+    private static final String DIRECTORY = "The directory that garboard init has written.";
+    private static final String CONFIRM = "--clients-restarted";
+
+    @Command(
+            description = {
+                "Renew all certificates but the CAs, and say which files go where. Nothing needs a restart.",
+                "Example: garboard cert renew prod"
+            })
+    void renew(@Parameters(paramLabel = "DIR", description = DIRECTORY) Path directory, @Mixin Output output)
+            throws IOException {
+        try (KitFiles files = KitFiles.open(directory)) {
+            List<KitMember> members = ClusterList.read(files);
+            new KitCertificates(files, Instant.now()).write(members, true);
+            KitReport report = new KitReport(output, directory, members, files.commit());
+            report.updateMembers();
+            report.updateApiServers();
+            output.line(
+                    "Nothing needs a restart. The old certificates stay valid until they expire, or the CAs are rotated.");
+            output.json(report.json());
+        }
+    }
+
+    @Command(
+            name = "rotate-ca",
+            description = {
+                "Replace both CAs and all certificates, in four steps. Each run takes the next step, once every member has loaded the files of the last.",
+                "Example: garboard cert rotate-ca prod"
+            })
+    void rotateCa(
+            @Parameters(paramLabel = "DIR", description = DIRECTORY) Path directory,
+            @Option(
+                            names = CONFIRM,
+                            description =
+                                    "For step 3: confirm that every API server, and any other client, has been restarted with the files of step 2.")
+                    boolean clientsRestarted,
+            @Mixin Output output)
+            throws IOException, InterruptedException {
+        try (KitFiles files = KitFiles.open(directory)) {
+            List<KitMember> members = ClusterList.read(files);
+            KitCertificates certificates = new KitCertificates(files, Instant.now());
+            // A run that was killed has left its step incomplete.
+            certificates.write(members, false);
+            List<String> changed = files.commit();
+            if (changed.isEmpty()) {
+                if (certificates.step() == Step.CLIENTS && !clientsRestarted) {
+                    throw new IOException(
+                            "step 3 cuts off every client that depends on the old CA, and kube-apiserver reads its CA file only"
+                                    + " at its start. Restart each API server with the files in "
+                                    + directory.resolve("apiserver")
+                                    + ", and then run this with " + CONFIRM);
+                } else if (certificates.step() != Step.NONE) {
+                    new LoadedCertificates(directory, certificates, members).require();
+                }
+                certificates.advance(members);
+                changed = files.commit();
+            }
+            print(certificates.step(), new KitReport(output, directory, members, changed));
+        }
+    }
+
+    private static void print(Step step, KitReport report) {
+        Output output = report.output();
+        output.line(
+                switch (step) {
+                    case TRUST -> "Step 1 of 4: the members trust the new CAs beside the old ones.";
+                    case CLIENTS -> "Step 2 of 4: clients and peers get new certificates, and clients trust both CAs.";
+                    case MEMBERS ->
+                        "Step 3 of 4: the members show clients new certificates, and no longer trust the old CAs.";
+                    case NONE -> "Step 4 of 4: clients no longer trust the old CA. The rotation is complete.";
+                });
+        report.updateMembers();
+        if (step != Step.CLIENTS) {
+            report.updateApiServers();
+        }
+        String again = "garboard cert rotate-ca " + report.path("");
+        output.line(
+                switch (step) {
+                    case TRUST, MEMBERS -> "Then run: " + again;
+                    case CLIENTS ->
+                        "Give the API servers both files in " + report.path("apiserver")
+                                + ", and restart them one at a time: they read the CA file only at their start. Then run: "
+                                + again + " " + CONFIRM;
+                    case NONE -> "An API server trusts the old CA until its next restart.";
+                });
+        if (step == Step.NONE) {
+            report.remindToSave();
+        }
+        output.json(report.json()
+                .put(
+                        "step",
+                        switch (step) {
+                            case TRUST -> 1;
+                            case CLIENTS -> 2;
+                            case MEMBERS -> 3;
+                            case NONE -> 4;
+                        }));
+    }
+}

@@ -1,0 +1,143 @@
+package io.garboard.server.command;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.garboard.config.ErrorText;
+import io.garboard.server.kit.ClusterList;
+import io.garboard.server.kit.KitFiles;
+import io.garboard.server.kit.KitMember;
+import io.garboard.server.kit.KitSetup;
+import io.garboard.server.kit.MemberConfigFile;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code garboard init}: writes a cluster's kit, or changes its members. */
+@Command(
+        name = "init",
+        description = {
+            "Write all that a cluster needs into a directory: certificates, keys and each member's configuration.",
+            "Run it again to change the members. It never replaces a key or a CA.",
+            "Example: garboard init prod --member m1=10.0.0.1 --member m2=10.0.0.2 --member m3=10.0.0.3 --backups s3://bucket/prod"
+        })
+final class InitCommand implements Callable<Integer> {
+
+    private final Map<String, String> environment;
+
+    @Parameters(paramLabel = "DIR", description = "A new or empty directory, or one that this command has written.")
+    private Path directory = Path.of("");
+
+    @Option(
+            names = "--member",
+            paramLabel = "NAME=ADDRESS",
+            split = ",",
+            description =
+                    "A member's IP address or DNS name, with :PORT for another client port than 2379. Give one for each member."
+                            + " Default: the members so far, or one on loopback.")
+    private List<String> given = new ArrayList<>();
+
+    @Option(
+            names = "--backups",
+            paramLabel = "STORE",
+            description =
+                    "s3://BUCKET/PREFIX, or a directory. AWS's variables and profile give the endpoint, region, CA and credentials.")
+    private @Nullable String backups;
+
+    @Mixin
+    private final Output output = new Output();
+
+    InitCommand(Map<String, String> environment) {
+        this.environment = environment;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        if (directory.toString().isEmpty()) {
+            throw output.misuse("DIR is empty (expected: the path of a directory)");
+        }
+        try (KitFiles files = KitFiles.openOrCreate(directory)) {
+            List<KitMember> before = ClusterList.read(files);
+            boolean isNew = !Files.exists(directory.resolve(KitSetup.ADMIN_ENV));
+            KitSetup setup = new KitSetup(files, environment, InstantSource.system(), output::warn);
+            List<KitMember> members;
+            try {
+                members = setup.run(given, backups);
+            } catch (IllegalArgumentException e) {
+                throw output.misuse(ErrorText.of(e));
+            }
+            KitReport report = new KitReport(output, directory, members, files.commit());
+            output.line(
+                    report.changed().isEmpty()
+                            ? report.path("") + " is up to date."
+                            : "Wrote " + report.path("") + ".");
+            printMembers(report, isNew ? List.of() : before);
+            printUse(report, setup.hasBackups());
+            ObjectNode json = report.json().put("backups", setup.hasBackups());
+            report.apiServerFlags().forEach(json.putArray("apiServerFlags")::add);
+            output.json(json);
+        }
+        return 0;
+    }
+
+    private void printMembers(KitReport report, List<KitMember> before) {
+        output.line("");
+        // The running members come first, since a new one waits until they list it.
+        report.members().stream().filter(before::contains).forEach(member -> report.update(member.name()));
+        for (KitMember member : before) {
+            if (report.members().stream().noneMatch(each -> each.name().equals(member.name()))) {
+                report.update(member.name());
+                output.line("  " + member.name()
+                        + " leaves the cluster. Stop it only once garboard status no longer lists it.");
+            }
+        }
+        for (KitMember member : report.members()) {
+            if (before.contains(member)) {
+                continue;
+            }
+            if (member.isLocal()) {
+                output.line("Start " + member.name() + ", and again whenever it exits with code 75:");
+                output.line(
+                        "  garboard server --config-file " + report.path(member.name() + "/" + MemberConfigFile.FILE));
+            } else {
+                output.line("Copy " + report.path(member.name()) + " to " + member.host()
+                        + ", which has the package, and run there as root:");
+                output.line("  " + KitReport.INSTALL + member.name() + "/* /etc/garboard/ && rm -r " + member.name());
+                output.line("  systemctl enable --now garboard");
+            }
+        }
+    }
+
+    private void printUse(KitReport report, boolean hasBackups) {
+        output.line("");
+        output.line(
+                report.isLocal()
+                        ? "Give kube-apiserver these flags:"
+                        : "Copy the files in " + report.path("apiserver")
+                                + " to each API server, and give it these flags:");
+        for (String flag : report.apiServerFlags()) {
+            String[] parts = flag.split("=", 2);
+            output.line("  " + parts[0] + "=" + KitReport.quote(parts[1]));
+        }
+        output.line("");
+        output.line("To use etcdctl and garboard:");
+        // Without a slash, a shell would search its PATH; DIR always adds one.
+        output.line("  . " + report.path(KitSetup.ADMIN_ENV) + " && garboard status");
+        output.line("");
+        output.line("Keep a copy of " + report.path("")
+                + " in a safe place, apart from the members and the backups. Its keys give full");
+        output.line("access to the cluster, and without them no backup or snapshot can be restored.");
+        if (!hasBackups) {
+            output.warn(
+                    "this cluster has NO BACKUPS: if its disks are lost, so is its data. To add them, run this again with --backups");
+        }
+    }
+}

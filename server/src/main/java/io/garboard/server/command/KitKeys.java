@@ -1,0 +1,96 @@
+package io.garboard.server.command;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.garboard.config.TextFiles;
+import io.garboard.config.YamlSection;
+import io.garboard.server.kit.ClusterList;
+import io.garboard.server.kit.KitFiles;
+import io.garboard.server.kit.KitMember;
+import io.garboard.server.kit.MemberConfigFile;
+import io.garboard.server.kit.SharedFiles;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+
+/** Keeps a kit's key files from falling behind those of its members. */
+final class KitKeys {
+
+    private KitKeys() {}
+
+    /** Refuses a new key in a member's copy of a key file, which the kit would not have. */
+    static void refuseCopy(Path keyFile) throws IOException {
+        Path file = keyFile.toAbsolutePath();
+        if (file.getParent() != null && MemberConfigFile.isIn(file.getParent())) {
+            throw new IOException(keyFile
+                    + " is a member's copy. With a key added here, the directory that garboard init wrote could"
+                    + " not restore new backups: give the file " + file.getFileName() + " at the top of that directory."
+                    + " If that is lost, delete the first line of " + keyFile.resolveSibling(MemberConfigFile.FILE));
+        }
+    }
+
+    /** Changes a key file. If it is a kit's, copies it to the members' directories, and says what to install. */
+    static void change(Path keyFile, Output output, Output.Step<ObjectNode> change) throws IOException {
+        Path directory = Objects.requireNonNullElse(keyFile.getParent(), Path.of("."));
+        if (!KitFiles.isKit(directory)) {
+            output.json(change.run());
+            return;
+        }
+        try (KitFiles files = KitFiles.open(directory)) {
+            List<KitMember> members = ClusterList.read(files);
+            // Fails before the change if a copy must not be replaced.
+            SharedFiles.distribute(files, members);
+            ObjectNode json = change.run();
+            SharedFiles.distribute(files, members);
+            KitReport report = new KitReport(output, directory, members, files.commit());
+            report.updateMembers();
+            report.remindToSave();
+            output.json(json.setAll(report.json()));
+        }
+    }
+
+    /**
+     * Says which keys of the cluster's keyring the key files of an encryption config lack, if any.
+     *
+     * @param keyring the output of {@code keyring status -w json}
+     */
+    static Optional<String> lacking(Path encryptionConfig, String keyring) throws IOException {
+        YamlSection root = YamlSection.read(TextFiles.read(encryptionConfig), encryptionConfig.toString());
+        List<YamlSection> services = new ArrayList<>(root.sections("keyService"));
+        services.addAll(root.sections("previousKeyServices"));
+        Set<String> lacking = new TreeSet<>();
+        for (JsonNode epoch : new ObjectMapper().readTree(keyring).path("epochs")) {
+            String provider = epoch.path("provider").asText();
+            String id = epoch.path("keyId").asText();
+            if (!epoch.has("retired") && !has(services, provider, id)) {
+                lacking.add(provider + " key " + id);
+            }
+        }
+        return lacking.isEmpty()
+                ? Optional.empty()
+                : Optional.of("the cluster uses " + String.join(" and ", lacking) + ", which " + encryptionConfig
+                        + " does not lead to, so its directory cannot restore new backups. Use the newest copy of that directory,"
+                        + " or bring its keys and that file up to date from a member");
+    }
+
+    private static boolean has(List<YamlSection> services, String provider, String id) throws IOException {
+        for (YamlSection service : services) {
+            if (service.text("provider").equals(provider)
+                    && (!provider.equals("local") || has(Path.of(service.text("keyFile")), id))) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private static boolean has(Path keyFile, String id) throws IOException {
+        return !Files.notExists(keyFile) && KeyringCommand.file(keyFile).has(id);
+    }
+}

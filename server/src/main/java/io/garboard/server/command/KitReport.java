@@ -1,0 +1,86 @@
+package io.garboard.server.command;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.garboard.server.kit.KitMember;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Collectors;
+
+/** Says where the changed files of a kit go. {@code changed} has their paths within {@code directory}. */
+record KitReport(Output output, Path directory, List<KitMember> members, List<String> changed) {
+
+    static final String INSTALL = "install -o garboard -g garboard -m 600 ";
+
+    private static final String ON_API_SERVERS = "/etc/kubernetes/pki/garboard";
+
+    /** Whether the members run from the kit itself. */
+    boolean isLocal() {
+        return members.get(0).isLocal();
+    }
+
+    /** Returns a path in the kit as a word for a shell. */
+    String path(String name) {
+        return quote(directory.resolve(name).toString());
+    }
+
+    static String quote(String word) {
+        String safe = word.startsWith("-") ? "./" + word : word;
+        return safe.matches("[\\w./:,=@%+-]+") ? safe : "'" + safe.replace("'", "'\\''") + "'";
+    }
+
+    List<String> changedIn(String subdirectory) {
+        return changed.stream()
+                .filter(name -> name.startsWith(subdirectory + "/"))
+                .toList();
+    }
+
+    void updateMembers() {
+        members.forEach(member -> update(member.name()));
+    }
+
+    void update(String member) {
+        List<String> files = changedIn(member);
+        if (files.isEmpty()) {
+            return;
+        }
+        if (isLocal()) {
+            output.line(member + " has its new files in place: " + String.join(" ", files));
+        } else {
+            output.line("Copy these files to the machine of " + member + ", and run there as root:");
+            output.line("  " + INSTALL + String.join(" ", files) + " /etc/garboard/");
+        }
+        if (files.stream()
+                .anyMatch(file ->
+                        (file.endsWith(".yaml") && !file.endsWith("/cluster.yaml")) || file.endsWith("/s3-ca.crt"))) {
+            output.line("  Then restart it, while all other members are healthy.");
+        }
+    }
+
+    void updateApiServers() {
+        List<String> files = changedIn("apiserver");
+        if (!files.isEmpty()) {
+            output.line(
+                    "Each API server needs " + files.stream().map(this::path).collect(Collectors.joining(" and "))
+                            + (isLocal() ? "." : " in " + ON_API_SERVERS + "."));
+        }
+    }
+
+    List<String> apiServerFlags() {
+        Path there = isLocal() ? directory.toAbsolutePath().normalize().resolve("apiserver") : Path.of(ON_API_SERVERS);
+        return List.of(
+                "--etcd-servers=" + KitMember.endpoints(members),
+                "--etcd-cafile=" + there.resolve("ca.crt"),
+                "--etcd-certfile=" + there.resolve("client.pem"),
+                "--etcd-keyfile=" + there.resolve("client.pem"));
+    }
+
+    void remindToSave() {
+        output.line("Replace every saved copy of " + path("") + ": an older one lacks these changes.");
+    }
+
+    ObjectNode json() {
+        ObjectNode json = Output.object().put("directory", directory.toString());
+        changed.forEach(json.putArray("changed")::add);
+        return json;
+    }
+}

@@ -1,0 +1,186 @@
+package io.garboard.server.kit;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.common.io.MoreFiles;
+import com.google.common.io.RecursiveDeleteOption;
+import io.garboard.config.TextFiles;
+import io.garboard.spi.files.DurableFiles;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A kit's files, locked against other commands. Changes are gathered in memory, so a refusal changes nothing. {@link #commit}
+ * replaces each file atomically, in the order of the changes, and a new kit appears as a whole.
+ */
+public final class KitFiles implements AutoCloseable {
+
+    private static final String LOCK = ".lock";
+
+    private final Path directory;
+
+    /** Where the files are written: a sibling of {@link #directory} until that exists. */
+    private Path root;
+
+    private final FileChannel lock;
+    private final Map<String, String> changes = new LinkedHashMap<>();
+
+    private KitFiles(Path directory, Path root) throws IOException {
+        this.directory = directory;
+        this.root = root;
+        lock = FileChannel.open(
+                root.resolve(LOCK),
+                Set.of(StandardOpenOption.CREATE, StandardOpenOption.WRITE),
+                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+        if (lock.tryLock() == null) {
+            lock.close();
+            throw new IOException("another garboard command is changing " + directory + ": wait for its end");
+        }
+    }
+
+    public static boolean isKit(Path directory) {
+        return Files.exists(directory.resolve(ClusterList.FILE))
+                && Files.exists(directory.resolve(KitCertificates.STATE));
+    }
+
+    /** Opens a kit that {@code garboard init} has written. */
+    public static KitFiles open(Path directory) throws IOException {
+        if (!isKit(directory)) {
+            throw new IOException(directory + " is not a directory that garboard init has written: it lacks "
+                    + ClusterList.FILE + " or " + KitCertificates.STATE);
+        }
+        return new KitFiles(directory, directory);
+    }
+
+    /** Opens a kit, or begins one in a directory that is missing or empty. */
+    public static KitFiles openOrCreate(Path directory) throws IOException {
+        if (isKit(directory)) {
+            return open(directory);
+        } else if (Files.exists(directory, LinkOption.NOFOLLOW_LINKS)) {
+            if (!Files.isDirectory(directory)
+                    || !(entries(directory).isEmpty() || Files.exists(directory.resolve(LOCK)))) {
+                throw new IOException(
+                        directory + " is not empty, and garboard init has not written it: give a new directory");
+            }
+            KitFiles files = new KitFiles(directory, directory);
+            if (Files.getOwner(directory).equals(Files.getOwner(directory.resolve(LOCK)))) {
+                Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwx------"));
+            }
+            return files;
+        }
+        Path absolute = directory.toAbsolutePath().normalize();
+        Path staging = absolute.resolveSibling("." + absolute.getFileName() + ".garboard-init");
+        DurableFiles.createDirectories(staging);
+        KitFiles files = new KitFiles(absolute, staging);
+        // What a killed run has left here was never in use.
+        files.clear();
+        return files;
+    }
+
+    private static List<Path> entries(Path directory) throws IOException {
+        try (Stream<Path> all = Files.list(directory)) {
+            return all.filter(entry -> !entry.endsWith(LOCK) && !entry.endsWith("lost+found"))
+                    .sorted()
+                    .toList();
+        }
+    }
+
+    private void clear() throws IOException {
+        for (Path entry : entries(root)) {
+            MoreFiles.deleteRecursively(entry, RecursiveDeleteOption.ALLOW_INSECURE);
+        }
+    }
+
+    /** Returns a file's path for messages. */
+    Path shown(String name) {
+        return directory.resolve(name);
+    }
+
+    Path path(String name) {
+        return root.resolve(name);
+    }
+
+    /** Returns the names of the directories that hold a member's configuration. */
+    List<String> memberDirectories() throws IOException {
+        return entries(root).stream()
+                .filter(entry -> Files.exists(entry.resolve(MemberConfigFile.FILE)))
+                .map(entry -> String.valueOf(entry.getFileName()))
+                .toList();
+    }
+
+    /** Returns a file's text, with the changes so far, or null if there is no such file. */
+    @Nullable
+    String read(String name) throws IOException {
+        try {
+            return changes.containsKey(name) || Files.notExists(path(name))
+                    ? changes.get(name)
+                    : TextFiles.read(path(name));
+        } catch (IOException e) {
+            throw new IOException("cannot read " + shown(name) + ": " + e.getMessage(), e);
+        }
+    }
+
+    String require(String name) throws IOException {
+        String text = read(name);
+        if (text == null) {
+            throw missing(name);
+        }
+        return text;
+    }
+
+    IOException missing(String name) {
+        return new IOException(
+                shown(name) + " is missing: put it back from a copy of the directory, or from a member that has it");
+    }
+
+    void put(String name, String text) throws IOException {
+        if (!text.equals(read(name))) {
+            changes.put(name, text);
+        }
+    }
+
+    void putIfAbsent(String name, String text) throws IOException {
+        if (read(name) == null) {
+            put(name, text);
+        }
+    }
+
+    /** Writes the changes, and returns the names of the changed files. */
+    public List<String> commit() throws IOException {
+        for (Map.Entry<String, String> change : changes.entrySet()) {
+            Path file = path(change.getKey()).toAbsolutePath();
+            DurableFiles.createDirectories(Objects.requireNonNull(file.getParent()));
+            DurableFiles.write(file, change.getValue().getBytes(UTF_8));
+        }
+        if (!root.equals(directory)) {
+            DurableFiles.replace(root, directory);
+            root = directory;
+        }
+        List<String> changed = List.copyOf(changes.keySet());
+        changes.clear();
+        return changed;
+    }
+
+    @Override
+    public void close() throws IOException {
+        try (lock) {
+            if (!root.equals(directory)) {
+                MoreFiles.deleteRecursively(root, RecursiveDeleteOption.ALLOW_INSECURE);
+            } else if (entries(root).isEmpty()) {
+                Files.delete(path(LOCK));
+            }
+        }
+    }
+}

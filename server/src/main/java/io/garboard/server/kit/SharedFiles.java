@@ -1,0 +1,88 @@
+package io.garboard.server.kit;
+
+import io.garboard.config.ConfigDirectory;
+import io.garboard.encryption.local.LocalKeyFile;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/** The files that all members have in common: the encryption and backup configs, and what those name beside them. */
+public final class SharedFiles {
+
+    static final String ENCRYPTION = "encryption.yaml";
+    static final String BACKUP = "backup.yaml";
+    static final String HEADING =
+            "# Edit this file at the top of the directory that garboard init wrote, and run garboard init again.\n";
+
+    private static final String RETIRED = ".retired";
+    private static final Pattern NAMED = Pattern.compile(Pattern.quote(ConfigDirectory.PREFIX) + "([\\w./-]+)");
+
+    private SharedFiles() {}
+
+    /** Creates a key file unless it exists, and returns the setting that names it. */
+    static String keyService(KitFiles files, String name, InstantSource clock) throws IOException {
+        files.putIfAbsent(name, LocalKeyFile.newText(clock));
+        return "keyService: {provider: local, keyFile: " + ConfigDirectory.PREFIX + name + "}\n";
+    }
+
+    /** Copies the kit's files to its members, unless that would lose a key or an edit. */
+    public static void distribute(KitFiles files, List<KitMember> members) throws IOException {
+        List<String> configs = files.read(BACKUP) == null ? List.of(ENCRYPTION) : List.of(ENCRYPTION, BACKUP);
+        // In this order, a running member never lacks a key or a file that it is told of.
+        Set<String> names = new LinkedHashSet<>();
+        for (String config : configs) {
+            Matcher named = NAMED.matcher(files.require(config).replaceAll("(?m)(^|\\h)#.*", ""));
+            while (named.find()) {
+                if (files.read(named.group(1) + RETIRED) != null) {
+                    names.add(named.group(1) + RETIRED);
+                }
+                names.add(named.group(1));
+            }
+        }
+        names.addAll(configs);
+        for (KitMember member : members) {
+            for (String name : names) {
+                String text = files.require(name);
+                String copy = files.read(member.file(name));
+                if (copy != null && !copy.equals(text)) {
+                    refuseLoss(files, name, member.file(name));
+                }
+                files.put(member.file(name), text);
+            }
+        }
+    }
+
+    private static void refuseLoss(KitFiles files, String original, String copy) throws IOException {
+        List<String> held = keys(files.read(copy));
+        List<String> kept = new ArrayList<>(keys(files.read(original)));
+        kept.addAll(keys(files.read(original + RETIRED)));
+        if (!kept.containsAll(held)) {
+            throw new IOException(files.shown(copy) + " has a key that " + files.shown(original)
+                    + " lacks, and backups may need it: add its line to the second file, and run garboard init again");
+        } else if (held.isEmpty()
+                && Files.exists(files.path(original))
+                && Files.getLastModifiedTime(files.path(copy))
+                                .compareTo(Files.getLastModifiedTime(files.path(original)))
+                        > 0) {
+            throw new IOException(
+                    files.shown(copy) + " was changed after " + files.shown(original)
+                            + ", which would replace it: copy it over the second file, or delete it, and run garboard init again");
+        }
+    }
+
+    private static List<String> keys(@Nullable String text) {
+        return text == null
+                ? List.of()
+                : text.lines()
+                        .map(String::strip)
+                        .filter(line -> line.startsWith("key "))
+                        .toList();
+    }
+}

@@ -1,0 +1,337 @@
+package io.garboard.server.command;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.garboard.server.config.ConfigLoader;
+import io.garboard.server.config.ServerConfig;
+import io.garboard.server.wiring.ImportChecks;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class InitCommandTest {
+
+    private static final String THREE = "--member m1=127.0.0.1 --member m2=127.0.0.1 --member m3=[::1]:3000";
+
+    private final ByteArrayOutputStream printed = new ByteArrayOutputStream();
+    private final Map<String, String> environment = new HashMap<>();
+
+    @TempDir
+    Path parent;
+
+    private Path kit;
+
+    @BeforeEach
+    void nameTheKit() {
+        kit = parent.resolve("it's a kit");
+        environment.put("HOME", parent.toString());
+    }
+
+    /** In the command, KIT is the kit's directory, and TMP its parent. */
+    private int run(String command) {
+        printed.reset();
+        PrintStream out = new PrintStream(printed, true, UTF_8);
+        List<String> arguments = Stream.of(command.split(" ", -1))
+                .map(word -> word.replace("KIT", kit.toString()).replace("TMP", parent.toString()))
+                .toList();
+        return Commands.run(arguments, environment, out, out);
+    }
+
+    private String ok(String command) {
+        assertThat(run(command)).as(printed.toString(UTF_8)).isZero();
+        return printed.toString(UTF_8);
+    }
+
+    private void refused(String command, String reason) throws IOException {
+        Map<String, String> before = contents(parent);
+        assertThat(run(command)).isPositive();
+        assertThat(printed.toString(UTF_8)).contains(reason).doesNotContain("unexpected error");
+        assertThat(contents(parent)).isEqualTo(before);
+    }
+
+    private static Map<String, String> contents(Path root) throws IOException {
+        Map<String, String> all = new TreeMap<>();
+        try (Stream<Path> files = Files.walk(root)) {
+            for (Path file : files.toList()) {
+                all.put(root.relativize(file).toString(), Files.isDirectory(file) ? "" : Files.readString(file));
+            }
+        }
+        return all;
+    }
+
+    /** Runs a command, and returns the files that it has changed, leaving out new ones. */
+    private List<String> changedBy(String command) throws IOException {
+        Map<String, String> before = contents(kit);
+        ok(command);
+        Map<String, String> after = contents(kit);
+        return before.keySet().stream()
+                .filter(name -> !before.get(name).equals(after.get(name)))
+                .toList();
+    }
+
+    private String text(String name) throws IOException {
+        return Files.readString(kit.resolve(name));
+    }
+
+    private ServerConfig config(String member) throws Exception {
+        return ConfigLoader.validate(
+                ConfigLoader.parse(List.of("--config-file=" + kit.resolve(member + "/garboard.yaml")), Map.of()));
+    }
+
+    @Test
+    void aKitIsPrivateAndWorksAfterAMove() throws Exception {
+        assertThat(ok("init KIT " + THREE + " --backups TMP/store"))
+                .contains(
+                        "--etcd-servers='https://127.0.0.1:2379,https://127.0.0.1:2389,https://[::1]:3000'",
+                        "safe place")
+                .doesNotContain("NO BACKUPS");
+        assertThat(parent.resolve("store")).isEmptyDirectory();
+        kit = Files.move(kit, parent.resolve("moved"));
+
+        for (String name : contents(kit).keySet()) {
+            assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(kit.resolve(name))))
+                    .as(name)
+                    .endsWith("------");
+        }
+        assertThat(config("m2").dataDir()).isEqualTo(kit.resolve("m2/data"));
+        ImportChecks checks = new ImportChecks(config("m2"));
+        assertThat(checks.flags()).contains("accepts");
+        assertThat(checks.certificates(Instant.EPOCH)).startsWith("valid until");
+        assertThat(String.join("", contents(kit.resolve("m1")).values()))
+                .doesNotContain(text("ca/client-1.pem"), text("ca/peer-1.pem"), parent + "/it");
+        assertThat(text("m1/ca.crt")).isNotEqualTo(text("m1/peer-ca.crt"));
+        assertThat(changedBy("init KIT --backups TMP/store/")).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"sh", "bash"})
+    void adminEnvFindsItsDirectory(String shell) throws Exception {
+        assertThat(ok("init KIT")).contains("NO BACKUPS");
+        Path moved = Files.move(kit, parent.resolve("a $new 'place'"));
+
+        Process process = new ProcessBuilder(
+                        shell, "-uc", "(. \"$1\"/admin.env && cd / && env)", shell, "./" + moved.getFileName())
+                .directory(parent.toFile())
+                .redirectErrorStream(true)
+                .start();
+
+        assertThat(new String(process.getInputStream().readAllBytes(), UTF_8)
+                        .lines()
+                        .filter(line -> line.contains("CTL_")))
+                .contains(
+                        "ETCDCTL_ENDPOINTS=https://127.0.0.1:2379", "ETCDCTL_KEY=" + moved.toRealPath() + "/admin.pem");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            --member m1                                   | NAME=ADDRESS
+            --member ../m1=127.0.0.1                      | NAME=ADDRESS
+            --member CA=127.0.0.1                         | another name
+            --member m1=                                  | IP address or a DNS name
+            --member m1=127.0.0.256                       | IP address or a DNS name
+            --member m1=127.0.0.01                        | IP address or a DNS name
+            --member m1=https://127.0.0.1:2380            | no scheme
+            --member m1=a;b                               | IP address or a DNS name
+            --member m1=127.0.0.1:65535                   | with a port from
+            --member m1=0.0.0.0                           | others reach
+            --member m1=127.0.0.1,M1=127.0.0.2            | same name
+            --member m1=127.0.0.1:5000,m2=localhost:5002  | share a port
+            --member m1=127.0.0.1,m2=db.invalid           | on loopback, or none
+            --backups gs://bucket                         | s3://BUCKET/PREFIX
+            --backups s3://                               | s3://BUCKET/PREFIX
+            --backups s3://bucket/prod                    | AWS_REGION
+            --backups KIT/backups                         | beside its keys
+            --backups TMP/mount/store                     | create or mount it
+            """)
+    void aBadArgumentLeavesNothing(String flags, String reason) throws IOException {
+        refused("init KIT " + flags, reason);
+        Files.createDirectory(kit);
+        refused("init KIT " + flags, reason);
+    }
+
+    @Test
+    void anotherProgramsDirectoryAndAnotherClustersStoreAreRefused() throws IOException {
+        Files.createFile(Files.createDirectory(parent.resolve("store")).resolve("a-backup.db.gz.aes"));
+        refused("init TMP", "is not empty");
+        refused("cert renew TMP", "is not a directory that garboard init has written");
+        refused("init KIT --backups TMP/store", "another cluster's backups");
+    }
+
+    @Test
+    void machinesGetTheirOwnPathsAndCommands() throws Exception {
+        assertThat(ok("init KIT --member 007=192.0.2.1 --member m2=DB.invalid"))
+                .contains(
+                        "install -o garboard -g garboard -m 600 007/* /etc/garboard/",
+                        "systemctl enable --now garboard");
+        assertThat(config("007").core().name()).isEqualTo("007");
+        assertThat(config("007").dataDir()).isEqualTo(Path.of("/var/lib/garboard"));
+        assertThat(text("m2/garboard.yaml"))
+                .contains(
+                        "listen-peer-urls: https://0.0.0.0:2380",
+                        "initial-advertise-peer-urls: https://db.invalid:2380")
+                .doesNotContain("skip-client-san");
+
+        assertThat(ok("init KIT --member 007=192.0.2.1 --member m2=db.invalid --member m3=2001:db8:0::3"))
+                .contains("Then restart it");
+        assertThat(text("007/garboard.yaml")).contains("peer-skip-client-san-verification: true");
+        assertThat(text("007/cluster.yaml")).contains("m3=https://[2001:db8::3]:2380");
+    }
+
+    @Test
+    void otherMembersChangeOnlyTheLists() throws IOException {
+        ok("init KIT " + THREE);
+        Files.writeString(
+                kit.resolve("m1/garboard.yaml"),
+                text("m1/garboard.yaml").replaceFirst("bytes: \\d+", "bytes: 123456789"));
+        Files.writeString(kit.resolve("m1/cluster.yaml"), text("m1/cluster.yaml") + "restore: {id: a}\n");
+
+        assertThat(changedBy("init KIT --member m1=127.0.0.1 --member m3=::1 --member m4=127.0.0.1"))
+                .containsExactly("admin.env", "cluster.yaml", "m1/cluster.yaml", "m2/cluster.yaml", "m3/cluster.yaml");
+
+        assertThat(printed.toString(UTF_8))
+                .contains("m2 leaves the cluster", "Start m4")
+                .doesNotContain("Start m1");
+        String list = "initial-cluster: m1=https://127.0.0.1:2380,m3=https://[::1]:3001,m4=https://127.0.0.1:2400\n";
+        assertThat(text("m2/cluster.yaml")).isEqualTo(list);
+        assertThat(text("m1/cluster.yaml")).isEqualTo(list + "restore: {id: a}\n");
+        assertThat(text("m4/garboard.yaml")).contains("quota-backend-bytes: 123456789");
+        assertThat(text("m4/kek")).isEqualTo(text("m1/kek"));
+        refused("init KIT --member m5=127.0.0.5", "second cluster");
+        refused("init KIT --member m1=127.0.0.9", "another address");
+    }
+
+    @Test
+    void backupsCanBeAddedButNotMoved() throws Exception {
+        ok("init KIT");
+        assertThat(changedBy("init KIT --backups TMP/store")).containsExactly("admin.env", "m1/garboard.yaml");
+        assertThat(config("m1").backupConfig()).isEqualTo(kit.resolve("m1/backup.yaml"));
+        refused("init KIT --backups TMP/other", "another store");
+
+        environment.put("GARBOARDCTL_BACKUP_CONFIG", kit.resolve("backup.yaml").toString());
+        assertThat(ok("backup list")).contains("nothing can be restored");
+        refused("snapshot export TMP/plain.db", "no matching backup");
+        refused("snapshot export TMP/absent.db TMP/plain.db", "absent.db");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "kek",
+                "backup.key",
+                "ca/client-1.pem",
+                "ca/peer-1.pem",
+                "ca/state.yaml",
+                "encryption.yaml",
+                "cluster.yaml"
+            })
+    void aLostKeyIsNotReplaced(String name) throws IOException {
+        ok("init KIT --backups TMP/store");
+        Files.delete(kit.resolve(name));
+        refused("init KIT --backups TMP/store", name + " is missing");
+    }
+
+    @Test
+    void aKilledRunIsCompleted() throws IOException {
+        Path staging = Files.createDirectories(parent.resolve("." + kit.getFileName() + ".garboard-init/m9"));
+        Files.createFile(staging.resolve("garboard.yaml"));
+        ok("init KIT");
+        assertThat(staging.getParent()).doesNotExist();
+        Set<String> whole = contents(kit).keySet();
+        assertThat(whole).doesNotContain("m9");
+
+        for (String name : List.of("m1/garboard.yaml", "m1/kek", "m1/peer.pem", "admin.env")) {
+            Files.delete(kit.resolve(name));
+        }
+        assertThat(changedBy("init KIT")).isEmpty();
+        assertThat(contents(kit).keySet()).isEqualTo(whole);
+    }
+
+    @Test
+    void aRenewalChangesEveryCertificateButTheAuthorities() throws IOException {
+        ok("init KIT --member m1=192.0.2.1");
+        assertThat(changedBy("cert renew KIT"))
+                .containsExactly("admin.pem", "apiserver/client.pem", "m1/peer.pem", "m1/server.pem");
+        assertThat(printed.toString(UTF_8)).contains("m1/server.pem m1/peer.pem /etc/garboard/");
+    }
+
+    @Test
+    void aRotationRepeatsAStepThatWasKilledAndWaitsForTheRestart() throws IOException {
+        ok("init KIT");
+        String old = text("m1/ca.crt");
+        assertThat(changedBy("cert rotate-ca KIT")).containsExactly("ca/state.yaml", "m1/ca.crt", "m1/peer-ca.crt");
+        Files.writeString(kit.resolve("m1/ca.crt"), old);
+        assertThat(changedBy("cert rotate-ca KIT")).containsExactly("m1/ca.crt");
+        assertThat(printed.toString(UTF_8)).contains("Step 1 of 4");
+
+        Files.writeString(kit.resolve("ca/state.yaml"), text("ca/state.yaml").replace("TRUST", "CLIENTS"));
+        assertThat(changedBy("cert rotate-ca KIT --clients-restarted"))
+                .containsExactly("admin.pem", "apiserver/ca.crt", "apiserver/client.pem", "ca.crt", "m1/peer.pem");
+        refused("cert rotate-ca KIT", "--clients-restarted");
+    }
+
+    @Test
+    void aNewKeyBeginsInTheKit() throws IOException {
+        ok("init KIT " + THREE);
+        refused("keyring add-local-version --file KIT/m1/kek", "is a member's copy");
+        assertThat(changedBy("keyring add-local-version --file KIT/kek"))
+                .containsExactly("kek", "m1/kek", "m2/kek", "m3/kek");
+        assertThat(printed.toString(UTF_8)).contains("Replace every saved copy");
+        ok("keyring trim-local --file KIT/kek");
+        assertThat(text("m3/kek.retired")).isEqualTo(text("kek.retired"));
+
+        String id = KeyringCommand.file(kit.resolve("m2/kek")).addVersion();
+        refused("init KIT", "has a key that");
+        String keyring = "{\"epochs\": [{\"provider\": \"local\", \"keyId\": \"" + id + "\"}]}";
+        assertThat(KitKeys.lacking(kit.resolve("encryption.yaml"), keyring).orElseThrow())
+                .contains(id);
+        assertThat(KitKeys.lacking(kit.resolve("m2/encryption.yaml"), keyring)).isEmpty();
+    }
+
+    @Test
+    void anEditGoesFromTheKitToTheMembersAndNoneIsLost() throws IOException {
+        ok("init KIT");
+        Files.writeString(kit.resolve("encryption.yaml"), text("encryption.yaml") + "prefixes: [/a/]\n");
+        Files.setLastModifiedTime(kit.resolve("m1/encryption.yaml"), FileTime.fromMillis(1_000));
+        assertThat(changedBy("init KIT")).containsExactly("m1/encryption.yaml");
+
+        Files.writeString(kit.resolve("m1/encryption.yaml"), text("encryption.yaml") + "dataKeyRotation: 30d\n");
+        Files.setLastModifiedTime(kit.resolve("encryption.yaml"), FileTime.fromMillis(1_000));
+        refused("init KIT", "was changed after");
+    }
+
+    @Test
+    void preflightChecksAMemberBeforeItsFirstStart() throws IOException {
+        ok("init KIT --backups TMP/store");
+        Files.writeString(
+                kit.resolve("m1/garboard.yaml"), text("m1/garboard.yaml").replaceAll("(listen-.*):\\d+", "$1:0"));
+        Map<String, String> before = contents(parent);
+        String preflight = "preflight --config-file KIT/m1/garboard.yaml";
+        assertThat(ok(preflight)).contains("Ready for the first start").doesNotContain("would refuse");
+        assertThat(contents(parent)).isEqualTo(before);
+
+        Files.writeString(kit.resolve("m1/peer.pem"), text("m1/server.pem"));
+        assertThat(ok(preflight)).contains("would refuse");
+        Files.delete(parent.resolve("store"));
+        refused(preflight, "FAIL  backup store");
+        Files.delete(kit.resolve("m1/kek"));
+        refused(preflight, "FAIL  flags");
+    }
+}
