@@ -51,6 +51,19 @@ public final class Minio implements AutoCloseable {
                 + "', credentialsFile: " + directory.resolve("credentials") + "}\n";
     }
 
+    /** AWS's variables for the bucket {@code backups}. */
+    public Map<String, String> variables() {
+        return Map.of(
+                "AWS_ENDPOINT_URL",
+                "http://" + address,
+                "AWS_ACCESS_KEY_ID",
+                USER,
+                "AWS_SECRET_ACCESS_KEY",
+                PASSWORD,
+                "AWS_EC2_METADATA_DISABLED",
+                "true");
+    }
+
     @Override
     public void close() {
         Children.remove(process.destroyForcibly().onExit().join());

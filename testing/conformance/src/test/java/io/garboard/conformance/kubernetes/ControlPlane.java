@@ -54,6 +54,7 @@ final class ControlPlane implements AutoCloseable {
     private boolean electsLeaders;
     private boolean isApiServerAlone;
     private String storeUser = "server";
+    private List<String> storeFlags = List.of();
 
     private ControlPlane(Path directory, Certificates certificates) throws IOException, GeneralSecurityException {
         this.directory = directory;
@@ -122,6 +123,15 @@ final class ControlPlane implements AutoCloseable {
         return start(made, storeUrls);
     }
 
+    /** Starts only the API server, with these flags for its store. */
+    static ControlPlane startApiServer(Path directory, List<String> storeFlags) throws Exception {
+        ControlPlane made = new ControlPlane(directory, new Certificates(directory));
+        made.certificates.sign("server");
+        made.storeFlags = storeFlags;
+        made.isApiServerAlone = true;
+        return start(made, List.of());
+    }
+
     void startControllers(String... flags) throws IOException {
         run(
                 "kube-controller-manager",
@@ -146,13 +156,18 @@ final class ControlPlane implements AutoCloseable {
         String certificate = certificates.path("server.crt");
         String authority = certificates.path("ca.crt");
         Path tokens = Files.writeString(directory.resolve("tokens"), TOKEN + ",admin,1,system:masters\n");
+        List<String> flags = new ArrayList<>(apiServerFlags);
+        flags.addAll(
+                !storeFlags.isEmpty()
+                        ? storeFlags
+                        : List.of(
+                                "--etcd-servers=" + String.join(",", storeUrls),
+                                "--etcd-cafile=" + authority,
+                                "--etcd-certfile=" + certificates.path(storeUser + ".crt"),
+                                "--etcd-keyfile=" + certificates.path(storeUser + ".key")));
         run(
                 "kube-apiserver",
-                apiServerFlags,
-                "--etcd-servers=" + String.join(",", storeUrls),
-                "--etcd-cafile=" + authority,
-                "--etcd-certfile=" + certificates.path(storeUser + ".crt"),
-                "--etcd-keyfile=" + certificates.path(storeUser + ".key"),
+                flags,
                 "--bind-address=127.0.0.1",
                 // Only written into objects. The endpoint reconciler refuses loopback.
                 "--advertise-address=" + ADVERTISED,
