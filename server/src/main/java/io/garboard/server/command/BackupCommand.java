@@ -33,6 +33,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -310,12 +311,23 @@ final class BackupCommand {
                         .plan(store, catalog);
                 ChainReader.Result result = output.await(() -> BackupRestoration.verify(store, plan));
                 report(output, result);
+                // The kit's keys say nothing about the store of a flag, which may be another cluster's.
+                requireKitKeys(flags.isGiven() ? null : flags.encryptionConfig(null), result);
                 verified.add(BackupJson.of(result));
                 output.line("revision " + plan.revision() + " can be restored from "
                         + plan.chain().size() + " files"
                         + (lineages.size() > 1 ? " of timeline " + lineage.timeline() : ""));
             }
             output.json(json);
+        }
+    }
+
+    private static void requireKitKeys(@Nullable Path encryptionConfig, ChainReader.Result result) throws IOException {
+        Optional<String> lacking = encryptionConfig == null
+                ? Optional.empty()
+                : KitKeys.lackingForBackup(encryptionConfig, result.neededKeys());
+        if (lacking.isPresent()) {
+            throw new IOException(lacking.get());
         }
     }
 

@@ -14,14 +14,20 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 
 /** Keeps a kit's key files from falling behind those of its members. */
 final class KitKeys {
+
+    private static final Pattern NEEDED_KEY = Pattern.compile("key (\\S+) of key service '([^']+)'");
+
+    private record Key(String provider, String id) {}
 
     private KitKeys() {}
 
@@ -62,15 +68,34 @@ final class KitKeys {
      * @param keyring the output of {@code keyring status -w json}
      */
     static Optional<String> lacking(Path encryptionConfig, String keyring) throws IOException {
+        List<Key> keys = new ArrayList<>();
+        for (JsonNode epoch : new ObjectMapper().readTree(keyring).path("epochs")) {
+            if (!epoch.has("retired")) {
+                keys.add(new Key(
+                        epoch.path("provider").asText(), epoch.path("keyId").asText()));
+            }
+        }
+        return lacking(encryptionConfig, keys);
+    }
+
+    /** Says which of a backup's needed keys, as {@code backup verify} names them, the key files lack. */
+    static Optional<String> lackingForBackup(Path encryptionConfig, Collection<String> neededKeys) throws IOException {
+        return lacking(
+                encryptionConfig,
+                neededKeys.stream()
+                        .flatMap(text -> NEEDED_KEY.matcher(text).results())
+                        .map(key -> new Key(key.group(2), key.group(1)))
+                        .toList());
+    }
+
+    private static Optional<String> lacking(Path encryptionConfig, List<Key> keys) throws IOException {
         YamlSection root = YamlSection.read(TextFiles.read(encryptionConfig), encryptionConfig.toString());
         List<YamlSection> services = new ArrayList<>(root.sections("keyService"));
         services.addAll(root.sections("previousKeyServices"));
         Set<String> lacking = new TreeSet<>();
-        for (JsonNode epoch : new ObjectMapper().readTree(keyring).path("epochs")) {
-            String provider = epoch.path("provider").asText();
-            String id = epoch.path("keyId").asText();
-            if (!epoch.has("retired") && !has(services, provider, id)) {
-                lacking.add(provider + " key " + id);
+        for (Key key : keys) {
+            if (!has(services, key.provider, key.id)) {
+                lacking.add(key.provider + " key " + key.id);
             }
         }
         return lacking.isEmpty()

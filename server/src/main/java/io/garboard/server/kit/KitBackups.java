@@ -166,7 +166,9 @@ final class KitBackups {
                 roundTrip(store);
             }
         } catch (IOException | ConfigException e) {
-            throw new IOException("--backups: cannot use the store: " + ErrorText.of(e), e);
+            // The store's advice names a member's setting.
+            String reason = ErrorText.of(e).replaceFirst("Set caFile (.*?), and restart", "Set AWS_CA_BUNDLE $1");
+            throw new IOException("--backups: cannot use the store: " + reason, e);
         } finally {
             MoreFiles.deleteRecursively(scratch, RecursiveDeleteOption.ALLOW_INSECURE);
         }

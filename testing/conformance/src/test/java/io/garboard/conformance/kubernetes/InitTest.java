@@ -136,6 +136,8 @@ class InitTest {
             Result status = kit.run("garboard status");
             return status.exitCode() == 3 && status.out().contains("OUT OF DATE");
         });
+        kit.await("garboard backup now", "saved");
+        assertThat(kit.run("garboard backup verify").err()).contains("cannot restore new backups");
         Files.writeString(kek, current);
     }
 
