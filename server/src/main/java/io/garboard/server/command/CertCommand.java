@@ -22,9 +22,7 @@ final class CertCommand {
     private static final String CONFIRM = "--clients-restarted";
 
     @Command(
-            description = {
-                "Renew all certificates but the CAs, and say which files go where. Nothing needs a restart.",
-                "Example: garboard cert renew prod"
+            description = {"Renew all certificates but the CAs, and say which files go where. Nothing needs a restart."
             })
     void renew(@Parameters(paramLabel = "DIR", description = DIRECTORY) Path directory, @Mixin Output output)
             throws IOException {
@@ -43,8 +41,7 @@ final class CertCommand {
     @Command(
             name = "rotate-ca",
             description = {
-                "Replace both CAs and all certificates, in four steps. Each run takes the next step, once every member has loaded the files of the last.",
-                "Example: garboard cert rotate-ca prod"
+                "Replace both CAs and all certificates, in four steps. Each run takes the next step, once every member has loaded the files of the last."
             })
     void rotateCa(
             @Parameters(paramLabel = "DIR", description = DIRECTORY) Path directory,

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import picocli.AutoComplete;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -25,6 +26,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ScopeType;
 import picocli.CommandLine.UnmatchedArgumentException;
 
@@ -83,6 +85,7 @@ public final class Commands implements Runnable {
             // Added last, so that the help lists the most important commands first.
             commands.getCommandSpec().addMethodSubcommands();
         }
+        CommandHelp.add(commands);
         // picocli applies these settings only to subcommands that have already been added.
         commands.setOut(this.out)
                 .setErr(new PrintWriter(err, true, StandardCharsets.UTF_8))
@@ -177,7 +180,14 @@ public final class Commands implements Runnable {
     }
 
     @Command(description = "Print the completion script for bash and zsh.")
-    void completion() {
+    void completion(
+            @Parameters(arity = "0..1", paramLabel = "SHELL", description = "bash or zsh. One script serves both.")
+                    @Nullable
+                    String shell) {
+        if (shell != null && !List.of("bash", "zsh").contains(shell)) {
+            throw new ParameterException(
+                    commands.getSubcommands().get("completion"), "there is completion only for bash and zsh");
+        }
         out.println(AutoComplete.bash("garboard", commands));
     }
 

@@ -26,8 +26,7 @@ import picocli.CommandLine.Parameters;
         name = "init",
         description = {
             "Write all that a cluster needs into a directory: certificates, keys and each member's configuration.",
-            "Run it again to change the members. It never replaces a key or a CA.",
-            "Example: garboard init prod --member m1=10.0.0.1 --member m2=10.0.0.2 --member m3=10.0.0.3 --backups s3://bucket/prod"
+            "Run it again to change the members. It never replaces a key or a CA."
         })
 final class InitCommand implements Callable<Integer> {
 

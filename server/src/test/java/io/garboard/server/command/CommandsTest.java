@@ -28,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import picocli.CommandLine;
 
 class CommandsTest {
 
@@ -165,8 +166,38 @@ class CommandsTest {
     }
 
     @Test
+    void everyExampleIsValid() {
+        assertExamples(new Commands(Map.of(), System.out, System.err).commands);
+    }
+
+    private static void assertExamples(CommandLine command) {
+        command.getSubcommands().values().forEach(CommandsTest::assertExamples);
+        if (command.getSubcommands().isEmpty()
+                && !command.getCommandName().matches("server|proxy|bench|create-secrets")) {
+            String help = command.getUsageMessage(CommandLine.Help.Ansi.OFF);
+            assertThat(help).contains("Example:\n  " + command.getCommandSpec().qualifiedName());
+            String example = help.replaceFirst("(?s).*Example:\n  garboard (.*?)( >|\n).*", "$1");
+            assertThat(new Commands(Map.of(), System.out, System.err)
+                            .commands
+                            .parseArgs(example.split(" ", -1))
+                            .hasSubcommand())
+                    .isTrue();
+        }
+    }
+
+    @Test
+    void aCommandsOwnFlagsComeFirst() {
+        assertThat(run("undelete", "--help")).isEqualTo(ExitCode.OK);
+        assertThat(out())
+                .containsSubsequence("--yes", "Connection flags:", "--cacert")
+                .containsOnlyOnce("--endpoints=");
+    }
+
+    @Test
     void completionKnowsCommandsAndFlags() {
+        assertThat(run("completion", "fish")).isEqualTo(ExitCode.USAGE);
         assertThat(run("completion")).isEqualTo(ExitCode.OK);
+        assertThat(run("completion", "zsh")).isEqualTo(ExitCode.OK);
         assertThat(out()).contains("complete -F _complete_garboard", "rotate-kek", "'--listen-client-urls'");
     }
 
