@@ -26,8 +26,6 @@ record Tutorial(Path directory) {
                 "#!/bin/sh\nexec '" + String.join("' '", Tool.GARBOARD.command()) + "' \"$@\"\n");
         assertThat(launcher.toFile().setExecutable(true)).isTrue();
         Files.createSymbolicLink(directory.resolve("bin/etcdctl"), Binaries.etcdctl());
-        Path examples = Files.createSymbolicLink(
-                directory.resolve("examples"), Binaries.repositoryRoot().resolve("examples"));
         Path out = directory.resolve("out");
         String script = "trap '[ $? = 0 ] || { tail -n 8 *.log; kill -9 $(jobs -p); }' EXIT\n"
                 + String.join("", blocks(page, "sh"));
@@ -46,7 +44,6 @@ record Tutorial(Path directory) {
         } finally {
             shell.descendants().forEach(ProcessHandle::destroyForcibly);
             shell.destroyForcibly();
-            Files.delete(examples);
         }
         assertThat(out)
                 .content()
@@ -58,8 +55,8 @@ record Tutorial(Path directory) {
 
     private static String withFreePorts(String page) throws IOException {
         Map<String, String> ports = new HashMap<>();
-        for (String port : List.of("12379", "12380", "22379", "22380", "32379", "32380", "16443")) {
-            ports.put(port, String.valueOf(ServerProcess.somePort()));
+        for (String port : List.of("12379", "22379", "32379", "16443")) {
+            ports.put(port, String.valueOf(ServerProcess.threePorts()));
         }
         return Pattern.compile(String.join("|", ports.keySet()))
                 .matcher(page)

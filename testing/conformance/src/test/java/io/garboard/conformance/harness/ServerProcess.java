@@ -482,4 +482,14 @@ public final class ServerProcess implements AutoCloseable {
     public static int somePort() {
         return Ports.next();
     }
+
+    /** The first of three free ports in a row, as a member from {@code garboard init} takes. */
+    public static int threePorts() {
+        while (true) {
+            int port = somePort();
+            if (somePort() == port + 1 && somePort() == port + 2) {
+                return port;
+            }
+        }
+    }
 }

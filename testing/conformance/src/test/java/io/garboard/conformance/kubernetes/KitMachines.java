@@ -80,10 +80,7 @@ final class KitMachines implements AutoCloseable {
     /** Returns the flags of {@code init} for the members m1 to m{@code count}. */
     String members(int count) {
         while (ports.size() < count) {
-            int port = ServerProcess.somePort();
-            if (ServerProcess.somePort() == port + 1 && ServerProcess.somePort() == port + 2) {
-                ports.put("m" + (ports.size() + 1), port);
-            }
+            ports.put("m" + (ports.size() + 1), ServerProcess.threePorts());
         }
         return ports.entrySet().stream()
                 .map(each -> "--member " + each.getKey() + "=127.0.0.1:" + each.getValue())
