@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import picocli.AutoComplete;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -25,6 +26,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ScopeType;
 import picocli.CommandLine.UnmatchedArgumentException;
 
@@ -83,6 +85,7 @@ public final class Commands implements Runnable {
             // Added last, so that the help lists the most important commands first.
             commands.getCommandSpec().addMethodSubcommands();
         }
+        CommandHelp.add(commands);
         // picocli applies these settings only to subcommands that have already been added.
         commands.setOut(this.out)
                 .setErr(new PrintWriter(err, true, StandardCharsets.UTF_8))
@@ -96,6 +99,7 @@ public final class Commands implements Runnable {
         Map<String, Supplier<Object>> all = new LinkedHashMap<>();
         all.put("server", () -> ServerHelp.spec("garboard server"));
         all.put("proxy", () -> ServerHelp.spec("garboard proxy"));
+        all.put("init", () -> new InitCommand(environment));
         all.put("status", StatusCommand::new);
         all.put("snapshot", Commands::snapshotCommand);
         all.put("backup", BackupCommand::new);
@@ -103,6 +107,7 @@ public final class Commands implements Runnable {
         all.put("history", HistoryCommand::new);
         all.put("undelete", UndeleteCommand::new);
         all.put("keyring", KeyringCommand::new);
+        all.put("cert", CertCommand::new);
         all.put("preflight", PreflightCommand::new);
         all.put("migrate", MigrateCommand::new);
         all.put("space", SpaceCommand::new);
@@ -175,7 +180,14 @@ public final class Commands implements Runnable {
     }
 
     @Command(description = "Print the completion script for bash and zsh.")
-    void completion() {
+    void completion(
+            @Parameters(arity = "0..1", paramLabel = "SHELL", description = "bash or zsh. One script serves both.")
+                    @Nullable
+                    String shell) {
+        if (shell != null && !List.of("bash", "zsh").contains(shell)) {
+            throw new ParameterException(
+                    commands.getSubcommands().get("completion"), "there is completion only for bash and zsh");
+        }
         out.println(AutoComplete.bash("garboard", commands));
     }
 
