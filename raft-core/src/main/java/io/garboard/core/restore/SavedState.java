@@ -21,6 +21,7 @@ import io.garboard.core.storage.Tables;
 import io.garboard.core.wal.BulkFile;
 import io.garboard.etcd.rpc.AlarmMember;
 import io.garboard.etcd.rpc.AlarmType;
+import io.garboard.spi.files.DurableFiles;
 import io.garboard.spi.storage.StateMachineStorage;
 import io.garboard.spi.storage.StorageException;
 import io.garboard.spi.storage.Table;
@@ -28,7 +29,10 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -36,6 +40,7 @@ import java.security.MessageDigest;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -73,6 +78,7 @@ public final class SavedState implements Closeable {
     private final Path path;
     private final BoltFile database;
     private @Nullable FileChannel scratch;
+    private @Nullable ScratchDirectory unpacked;
 
     SavedState(Path path, BoltFile database) {
         this.path = path;
@@ -104,17 +110,20 @@ public final class SavedState implements Closeable {
             return new SavedState(path, BoltFile.open(StoppedEtcd.database(path)));
         }
         ChangeFiles.refuseByName(path);
-        Path content = SnapshotArchive.unpacked(path, tempDir);
+        ScratchDirectory unpacked = SnapshotArchive.isPacked(path) ? ScratchDirectory.create(tempDir) : null;
         SavedState state;
         try {
+            Path content = unpacked == null ? path : SnapshotArchive.unpack(path, unpacked.path());
             if (verifiesAtSize.test(Files.size(content))) {
                 checkDigest(path, content);
             }
             state = new SavedState(path, BoltFile.open(path, BoltSource.open(content)));
-        } finally {
-            if (!content.equals(path)) {
-                Files.delete(content);
+            state.unpacked = unpacked;
+        } catch (IOException | RuntimeException e) {
+            if (unpacked != null) {
+                unpacked.close();
             }
+            throw e;
         }
         try {
             ChangeFiles.refuse(state, path);
@@ -325,7 +334,7 @@ public final class SavedState implements Closeable {
 
     /**
      * Copies this state to a new snapshot file, rewriting the rows of the {@code key} table. Omits the encryption
-     * state, the cluster version and the alarms. The file is complete and fsynced on return.
+     * state, the cluster version and the alarms. The file gets its name only once it is complete and fsynced.
      *
      * @param target must not exist
      */
@@ -333,18 +342,24 @@ public final class SavedState implements Closeable {
         BoltWriter measuring = BoltWriter.measure();
         copy(measuring, rewriting);
         long pages = measuring.finish();
-        try (FileChannel file = FileChannel.open(
-                target,
-                Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
-                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")))) {
-            // Only now is it certain that this call created the file, and so may delete it on failure.
-            boolean done = false;
-            try {
+        Path absolute = target.toAbsolutePath();
+        try (ScratchDirectory directory = ScratchDirectory.create(Objects.requireNonNull(absolute.getParent()))) {
+            Path unfinished = directory.path().resolve(absolute.getFileName());
+            try (FileChannel file = FileChannel.open(
+                    unfinished,
+                    Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
+                    PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")))) {
                 write(file, pages, rewriting);
-                done = true;
-            } finally {
-                if (!done) {
-                    Files.delete(target);
+            }
+            if (Files.exists(target, LinkOption.NOFOLLOW_LINKS)) {
+                throw new FileAlreadyExistsException(target.toString());
+            }
+            try {
+                DurableFiles.replace(unfinished, target);
+            } catch (AccessDeniedException e) {
+                // A write-only directory takes the file, and refuses only the fsync.
+                if (Files.exists(unfinished)) {
+                    throw e;
                 }
             }
         }
@@ -398,7 +413,9 @@ public final class SavedState implements Closeable {
 
     @Override
     public void close() throws IOException {
-        try (FileChannel file = scratch) {
+        ScratchDirectory directory = unpacked;
+        try (directory;
+                FileChannel file = scratch) {
             database.close();
             if (file != null) {
                 BulkFile.shrink(file);

@@ -45,20 +45,31 @@ final class SnapshotArchive {
 
     private SnapshotArchive() {}
 
-    /** Returns the file itself, or for an archive an unpacked copy in {@code tempDir}. The caller deletes a copy. */
-    static Path unpacked(Path file, Path tempDir) throws IOException {
-        String head;
-        try (InputStream in = Files.newInputStream(file)) {
-            head = new String(in.readNBytes(HEAD_BYTES), ISO_8859_1);
+    /** Returns whether the file must be {@linkplain #unpack unpacked}. Throws if it has another known format. */
+    static boolean isPacked(Path file) throws IOException {
+        String head = head(file);
+        if (head.startsWith(GZIP) || head.startsWith(ZIP)) {
+            return true;
         }
+        refuseOthers(file + " is", head);
+        return false;
+    }
+
+    private static String head(Path file) throws IOException {
+        try (InputStream in = Files.newInputStream(file)) {
+            return new String(in.readNBytes(HEAD_BYTES), ISO_8859_1);
+        }
+    }
+
+    /** Unpacks the archive into {@code tempDir}, which the caller deletes, and returns the snapshot in it. */
+    static Path unpack(Path file, Path tempDir) throws IOException {
         try {
-            if (head.startsWith(GZIP)) {
-                try (InputStream packed = Files.newInputStream(file);
-                        InputStream in = new GZIPInputStream(packed, BUFFER_BYTES)) {
-                    return copy(file, in, tempDir);
-                }
-            } else if (head.startsWith(ZIP)) {
+            if (head(file).startsWith(ZIP)) {
                 return unzip(file, tempDir);
+            }
+            try (InputStream packed = Files.newInputStream(file);
+                    InputStream in = new GZIPInputStream(packed, BUFFER_BYTES)) {
+                return copy(file, in, tempDir);
             }
         } catch (ZipException | EOFException e) {
             throw new IOException(
@@ -66,8 +77,6 @@ final class SnapshotArchive {
                             + ")",
                     e);
         }
-        refuseOthers(file + " is", head);
-        return file;
     }
 
     private static Path unzip(Path file, Path tempDir) throws IOException {
@@ -86,7 +95,6 @@ final class SnapshotArchive {
             CheckedInputStream in = new CheckedInputStream(zip.getInputStream(entries.get(0)), new CRC32());
             Path copy = copy(file, in, tempDir);
             if (in.getChecksum().getValue() != entries.get(0).getCrc()) {
-                Files.delete(copy);
                 throw new ZipException("checksum mismatch");
             }
             return copy;
@@ -103,8 +111,7 @@ final class SnapshotArchive {
         }
         checkSize(file, meta.getLong(PAGES_AT) * meta.getInt(PAGE_SIZE_AT));
         Workspace work = new Workspace(tempDir, 2 << 20);
-        Path copy = Files.createTempFile(tempDir, "garboard-", ".db");
-        copy.toFile().deleteOnExit();
+        Path copy = Files.createFile(tempDir.resolve("unpacked.db"));
         try (OutputStream out = BulkFile.newOutputStream(copy)) {
             for (long total = 0; length > 0; length = in.readNBytes(buffer, 0, BUFFER_BYTES)) {
                 total += length;
@@ -113,9 +120,6 @@ final class SnapshotArchive {
                 out.write(buffer, 0, length);
             }
             return copy;
-        } catch (IOException | RuntimeException e) {
-            Files.delete(copy);
-            throw e;
         }
     }
 

@@ -263,6 +263,18 @@ class SavedStateTest {
     }
 
     @Test
+    void aCopyHasItsNameOnlyOnceItIsComplete() throws Exception {
+        Path target = directory.resolve("plain.db");
+        try (SavedState state = SavedState.open(save(), false)) {
+            state.copy(target, row -> {
+                assertThat(target).doesNotExist();
+                return row;
+            });
+        }
+        SavedState.open(target, false).close();
+    }
+
+    @Test
     void aCopyReplacesNoFile() throws Exception {
         Path other = Files.writeString(directory.resolve("other"), "precious");
         try (SavedState state = SavedState.open(save(), false)) {

@@ -2,6 +2,7 @@ package io.garboard.server.chart;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.garboard.core.restore.ScratchDirectory;
 import io.garboard.encryption.local.LocalKeyFile;
 import io.garboard.proxy.tls.CertificateAuthority;
 import io.garboard.proxy.tls.CertificateAuthority.Issued;
@@ -231,17 +232,10 @@ public record ReleaseSecrets(
 
     /** Generates the content of a key file. The hook's temporary directory is in memory, so no key reaches a disk. */
     private String newKeyFile() throws IOException {
-        Path directory = Files.createTempDirectory("garboard-key-");
-        try {
-            var unused = new LocalKeyFile(directory.resolve("key"), new SecureRandom(), clock).create();
-            return Files.readString(directory.resolve("key"));
-        } finally {
-            try (var files = Files.list(directory)) {
-                for (Path file : files.toList()) {
-                    Files.delete(file);
-                }
-            }
-            Files.delete(directory);
+        try (ScratchDirectory directory = ScratchDirectory.create()) {
+            Path file = directory.path().resolve("key");
+            var unused = new LocalKeyFile(file, new SecureRandom(), clock).create();
+            return Files.readString(file);
         }
     }
 

@@ -53,7 +53,7 @@ class DataSafetyRules {
                     "io.garboard.server.history")
             .and()
             .haveNameNotMatching(
-                    ".*\\.(Swap|InstallMarker|IncomingFiles|OutgoingSnapshots|Preflight|BackupRestoration|ScratchMember)(\\$.*)?")
+                    ".*\\.(Swap|InstallMarker|IncomingFiles|OutgoingSnapshots|Preflight|ScratchMember)(\\$.*)?")
             .should()
             .callMethodWhere(DELETES_OR_MOVES);
 
@@ -62,7 +62,7 @@ class DataSafetyRules {
             .that()
             .resideInAnyPackage(MEMBER)
             .and()
-            .haveNameNotMatching(".*\\.(Swap|Disk|FileDisk|ScratchMember)")
+            .haveNameNotMatching(".*\\.(Swap|Disk|FileDisk|ScratchMember|ScratchDirectory)")
             .should()
             .callMethodWhere(DescribedPredicate.describe(
                     "deletes a tree", call -> call.getName().equals("deleteTree")));

@@ -3,11 +3,10 @@ package io.garboard.lifecycle.restore;
 import io.garboard.backup.ChainReader;
 import io.garboard.backup.RestorePlan;
 import io.garboard.backup.UnreadableBackupException;
+import io.garboard.core.restore.ScratchDirectory;
 import io.garboard.core.restore.Workspace;
 import io.garboard.spi.backup.BackupStore;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.function.LongConsumer;
 
 public final class BackupRestoration {
@@ -38,8 +37,8 @@ public final class BackupRestoration {
      * @throws IOException if a file is unreadable, even if a restore can do without it
      */
     public static ChainReader.Result verify(BackupStore store, RestorePlan plan) throws IOException {
-        Path work = Files.createTempDirectory("garboard-backup-");
-        ChainReader reader = new ChainReader(store, new Workspace(work, 1 << 20));
+        ScratchDirectory work = ScratchDirectory.create();
+        ChainReader reader = new ChainReader(store, new Workspace(work.path(), 1 << 20));
         try {
             return reader.verify(plan);
         } catch (UnreadableBackupException e) {
@@ -50,7 +49,7 @@ public final class BackupRestoration {
                             + " is intact without it, and a restore uses that. Take a new full backup with garboard backup now",
                     e);
         } finally {
-            Files.delete(work);
+            work.close();
         }
     }
 }

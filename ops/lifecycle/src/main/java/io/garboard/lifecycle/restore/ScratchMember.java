@@ -12,6 +12,7 @@ import io.garboard.core.member.state.MemberEnvironment;
 import io.garboard.core.member.state.MemberObservers;
 import io.garboard.core.node.FaultHandler;
 import io.garboard.core.restore.SavedState;
+import io.garboard.core.restore.ScratchDirectory;
 import io.garboard.core.service.SnapshotStream;
 import io.garboard.core.wal.Disk;
 import io.garboard.etcd.rpc.SnapshotResponse;
@@ -56,6 +57,7 @@ public final class ScratchMember implements AutoCloseable {
             FaultHandler faults) {}
 
     private final Settings settings;
+    private final ScratchDirectory scratch;
     private final Path directory;
     private final DataDir dir;
     private final Consumer<String> warnings;
@@ -63,7 +65,8 @@ public final class ScratchMember implements AutoCloseable {
     public ScratchMember(Path parent, Settings settings, Consumer<String> warnings) throws IOException {
         this.warnings = warnings;
         this.settings = settings;
-        directory = Files.createTempDirectory(parent, ".garboard-");
+        scratch = ScratchDirectory.create(parent);
+        directory = scratch.path();
         dir = DataDir.of(settings.disk, directory, null);
     }
 
@@ -175,6 +178,6 @@ public final class ScratchMember implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        dir.disk().deleteTree(directory);
+        scratch.close();
     }
 }
