@@ -124,7 +124,7 @@ public final class MemberEncryption implements EncryptionRules.Source, AutoClose
         return start(core, settings, unwrapper, threads, EncryptionClock.SYSTEM);
     }
 
-    /** Starts the encryption layer on the given clock. Without settings and unwrapper, it is not configured. */
+    /** Starts the encryption layer on the given clock. Without settings, it changes neither keys nor stored values. */
     public static MemberEncryption start(
             EncryptionService core,
             @Nullable EncryptionSettings settings,

@@ -11,6 +11,7 @@ import io.garboard.spi.backup.BackupStore;
 import io.garboard.spi.storage.StateMachineStorage;
 import io.garboard.spi.storage.StorageException;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Path;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -58,6 +59,19 @@ public final class ChainReader {
             } catch (UnreadableBackupException e) {
                 plan = plan.avoiding(e);
             }
+        }
+    }
+
+    /** Returns the unpacked size of the plan's full backup, or 0 if it is unreadable, which a restore may survive. */
+    public static long fullBackupBytes(BackupStore store, RestorePlan plan) throws IOException {
+        try {
+            return Evidence.read(store, plan.chain().get(0), stored -> {
+                try (InputStream content = BackupDownload.decompressing(stored)) {
+                    return SavedState.sizeBytes(content);
+                }
+            });
+        } catch (UnreadableBackupException e) {
+            return 0;
         }
     }
 
@@ -123,6 +137,17 @@ public final class ChainReader {
 
     /** Reads every row, and checks that the files and their keyrings fit together. Decrypts no value. */
     public Result verify(RestorePlan plan) throws IOException {
+        return verify(plan, file -> {});
+    }
+
+    /** Receives each file of a chain, oldest first. */
+    @FunctionalInterface
+    public interface Visitor {
+        void visit(SavedState file) throws IOException;
+    }
+
+    /** Verifies the plan's files, and shows each to {@code visitor}. */
+    public Result verify(RestorePlan plan, Visitor visitor) throws IOException {
         Set<EncryptionState> states = new LinkedHashSet<>();
         try (BackupDownload download = new BackupDownload(store, plan.chain(), work)) {
             for (BackupFile file : plan.chain()) {
@@ -132,6 +157,7 @@ public final class ChainReader {
                         throw new UnreadableBackupException(store, file, "its content has revision " + revision);
                     }
                     states.add(state.encryption());
+                    visitor.visit(state);
                 }
             }
         }

@@ -187,7 +187,7 @@ public final class Lessor implements LeaseRegistry {
      * revocation keeps up.
      */
     public void promote(long term, Duration extend) {
-        times.promote(term, table.all(), extend.toNanos());
+        times.promote(term, table.all(), extend.plus(config.hold()).toNanos());
     }
 
     /**

@@ -10,8 +10,10 @@ import java.time.Duration;
  *     feature gate LeaseCheckpoint, off by default)
  * @param checkpointInterval the time between a lease's checkpoints; shorter leases get none
  * @param revokeRetry the delay before the revocation of an expired lease is retried
+ * @param hold how much longer a new leader lets the existing leases live; zero except in a copy without their clients
  */
-public record LessorConfig(long minTtlSeconds, boolean checkpoints, Duration checkpointInterval, Duration revokeRetry) {
+public record LessorConfig(
+        long minTtlSeconds, boolean checkpoints, Duration checkpointInterval, Duration revokeRetry, Duration hold) {
 
     /** Matches etcd's default. */
     public static final Duration DEFAULT_CHECKPOINT_INTERVAL = Duration.ofMinutes(5);
@@ -20,6 +22,14 @@ public record LessorConfig(long minTtlSeconds, boolean checkpoints, Duration che
         if (minTtlSeconds < 1) {
             throw new IllegalArgumentException("minTtlSeconds: " + minTtlSeconds + " (expected: >= 1)");
         }
+    }
+
+    public LessorConfig(long minTtlSeconds, boolean checkpoints, Duration checkpointInterval, Duration revokeRetry) {
+        this(minTtlSeconds, checkpoints, checkpointInterval, revokeRetry, Duration.ZERO);
+    }
+
+    public LessorConfig holding(Duration time) {
+        return new LessorConfig(minTtlSeconds, checkpoints, checkpointInterval, revokeRetry, time);
     }
 
     /** Returns etcd's defaults: no checkpoints, and a minimum TTL and retry delay based on the election timeout. */

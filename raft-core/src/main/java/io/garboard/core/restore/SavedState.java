@@ -27,6 +27,7 @@ import io.garboard.spi.storage.StorageException;
 import io.garboard.spi.storage.Table;
 import java.io.Closeable;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.AccessDeniedException;
@@ -150,6 +151,12 @@ public final class SavedState implements Closeable {
             state.close();
             throw e;
         }
+    }
+
+    /** Returns the size of the database that the stream begins with, from its first page. */
+    public static long sizeBytes(InputStream database) throws IOException {
+        return SnapshotArchive.databaseBytes(database.readNBytes(PAGE_MULTIPLE))
+                .orElseThrow(() -> new IOException("it is not an etcd snapshot"));
     }
 
     private static void checkDigest(Path path, Path content) throws IOException {
@@ -339,8 +346,23 @@ public final class SavedState implements Closeable {
      * @param target must not exist
      */
     public void copy(Path target, Rewriting rewriting) throws IOException {
+        save(target, writer -> copy(writer, rewriting));
+    }
+
+    /** Copies only the keys with this prefix, with their history and their leases. Throws if there is no such key. */
+    public void copy(Path target, ByteString prefix, Rewriting rewriting) throws IOException {
+        PrefixCopy part = new PrefixCopy(this, prefix);
+        save(target, writer -> part.writeTo(writer, rewriting));
+    }
+
+    /** Writes the same rows each time: once to count the pages, and once to fill them. */
+    private interface Content {
+        void writeTo(BoltWriter writer) throws IOException;
+    }
+
+    private static void save(Path target, Content content) throws IOException {
         BoltWriter measuring = BoltWriter.measure();
-        copy(measuring, rewriting);
+        content.writeTo(measuring);
         long pages = measuring.finish();
         Path absolute = target.toAbsolutePath();
         try (ScratchDirectory directory = ScratchDirectory.create(Objects.requireNonNull(absolute.getParent()))) {
@@ -349,7 +371,7 @@ public final class SavedState implements Closeable {
                     unfinished,
                     Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
                     PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")))) {
-                write(file, pages, rewriting);
+                write(file, pages, content);
             }
             if (Files.exists(target, LinkOption.NOFOLLOW_LINKS)) {
                 throw new FileAlreadyExistsException(target.toString());
@@ -365,10 +387,10 @@ public final class SavedState implements Closeable {
         }
     }
 
-    private void write(FileChannel file, long pages, Rewriting rewriting) throws IOException {
+    private static void write(FileChannel file, long pages, Content content) throws IOException {
         PageChunker chunker = new PageChunker(CHUNK_BYTES, chunk -> write(file, chunk));
         BoltWriter writer = BoltWriter.write(chunker, pages);
-        copy(writer, rewriting);
+        content.writeTo(writer);
         writer.finish();
         write(file, ByteBuffer.wrap(chunker.finish()));
         file.force(true);

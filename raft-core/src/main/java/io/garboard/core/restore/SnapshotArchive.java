@@ -13,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.zip.CRC32;
 import java.util.zip.CheckedInputStream;
 import java.util.zip.GZIPInputStream;
@@ -105,11 +106,11 @@ final class SnapshotArchive {
         byte[] buffer = new byte[BUFFER_BYTES];
         int length = in.readNBytes(buffer, 0, BUFFER_BYTES);
         refuseOthers(file + " holds", new String(buffer, 0, HEAD_BYTES, ISO_8859_1));
-        ByteBuffer meta = ByteBuffer.wrap(buffer).order(ByteOrder.LITTLE_ENDIAN);
-        if (meta.getInt(MAGIC_AT) != BOLT_MAGIC) {
-            throw new IOException(file + " does not hold an etcd snapshot: unpack it to see what it is");
-        }
-        checkSize(file, meta.getLong(PAGES_AT) * meta.getInt(PAGE_SIZE_AT));
+        checkSize(
+                file,
+                databaseBytes(buffer)
+                        .orElseThrow(() -> new IOException(
+                                file + " does not hold an etcd snapshot: unpack it to see what it is")));
         Workspace work = new Workspace(tempDir, 2 << 20);
         Path copy = Files.createFile(tempDir.resolve("unpacked.db"));
         try (OutputStream out = BulkFile.newOutputStream(copy)) {
@@ -121,6 +122,14 @@ final class SnapshotArchive {
             }
             return copy;
         }
+    }
+
+    /** Returns the size that the first bytes of a bbolt file announce; empty for any other file. */
+    static OptionalLong databaseBytes(byte[] head) {
+        ByteBuffer meta = ByteBuffer.wrap(head).order(ByteOrder.LITTLE_ENDIAN);
+        return head.length < HEAD_BYTES || meta.getInt(MAGIC_AT) != BOLT_MAGIC
+                ? OptionalLong.empty()
+                : OptionalLong.of(meta.getLong(PAGES_AT) * meta.getInt(PAGE_SIZE_AT));
     }
 
     private static void checkSize(Path file, long bytes) throws IOException {

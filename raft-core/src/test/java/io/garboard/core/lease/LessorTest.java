@@ -47,6 +47,16 @@ class LessorTest {
     }
 
     @Test
+    void a_hold_lengthens_only_the_leases_that_the_leader_finds() {
+        Lessor copy = new Lessor(LessorConfig.of(1_000).holding(Duration.ofDays(1)), now::get, () -> 4);
+        copy.grant(1, 5, rows);
+        copy.promote(1, Duration.ZERO);
+        copy.grant(2, 5, rows);
+        now.addAndGet(3_600 * SECOND);
+        assertThat(copy.expired(10)).containsExactly(2L);
+    }
+
+    @Test
     void a_renewal_clears_a_checkpoint_that_is_not_applied_yet() {
         Duration interval = Duration.ofMinutes(5);
         Lessor leader = new Lessor(new LessorConfig(2, true, interval, interval), now::get, () -> 4);

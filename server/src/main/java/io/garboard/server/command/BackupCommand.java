@@ -19,19 +19,23 @@ import io.garboard.backup.RevisionBump;
 import io.garboard.backup.StoredLineage;
 import io.garboard.backup.TimelineLink;
 import io.garboard.client.MemberClient;
+import io.garboard.config.Durations;
 import io.garboard.config.ErrorText;
 import io.garboard.config.Times;
 import io.garboard.lifecycle.restore.BackupRestoration;
 import io.garboard.lifecycle.restore.Bump;
 import io.garboard.proxy.api.BackupRequests;
 import io.garboard.server.config.ConfigException;
+import io.garboard.server.plugin.OfflineKeys;
 import io.garboard.server.plugin.OtherProviders;
 import io.garboard.server.wiring.OfflineRestore;
+import io.garboard.server.wiring.SnapshotDecryption;
 import io.garboard.spi.backup.BackupStore;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -41,7 +45,10 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /** The {@code garboard backup} commands, for the automatic backups that {@code --backup-config} enables. */
-@Command(name = "backup", description = "List, verify and restore automatic backups.")
+@Command(
+        name = "backup",
+        description = "List, verify, open and restore automatic backups.",
+        subcommands = OpenCommand.class)
 final class BackupCommand {
 
     private static final String ENCRYPTED = ": it has encrypted files, so name their keyService in the configuration";
@@ -115,10 +122,11 @@ final class BackupCommand {
         }
 
         /** Plans a restore, and says which state it is going to restore. */
-        RestorePlan plan(BackupStore store, Catalog all, RestoreTarget target, Output output) throws IOException {
+        RestorePlan plan(BackupStore store, Catalog all, RestoreTarget target, Consumer<String> out)
+                throws IOException {
             requireBackups(store, all);
             RestorePlan plan = new RestoreRequest(target, clusterId(), timeline, Shortfall.WARN).plan(store, all);
-            output.line("restoring revision " + plan.revision() + " of cluster "
+            out.accept("restoring revision " + plan.revision() + " of cluster "
                     + Long.toHexString(plan.end().label().clusterId()) + " from "
                     + plan.chain().size() + " files, as of " + plan.end().time() + ", timeline "
                     + plan.lineage().timeline());
@@ -157,7 +165,8 @@ final class BackupCommand {
         @Option(
                 names = "--to",
                 paramLabel = "TIME",
-                description = "The point in time to restore, such as 2026-12-17T09:30:00Z. Default: the latest.")
+                description =
+                        "The point in time to restore, such as 2026-12-17T09:30:00Z, or this long ago, such as 1h. Default: the latest.")
         private @Nullable String time;
 
         @Option(
@@ -167,6 +176,10 @@ final class BackupCommand {
                 description = "The revision to restore.")
         private long revision;
 
+        boolean isRelative() {
+            return time != null && Times.parse(time).isEmpty();
+        }
+
         boolean isGiven() {
             return time != null || revision != 0;
         }
@@ -175,7 +188,7 @@ final class BackupCommand {
             if (revision < 0 || (revision > 0 && time != null)) {
                 throw output.misuse("give either --to or --to-revision, which must be positive");
             } else if (time != null) {
-                return new RestoreTarget.AtTime(instant(time, output));
+                return new RestoreTarget.AtTime(instant("--to", time, output));
             }
             return revision > 0 ? new RestoreTarget.AtRevision(revision) : new RestoreTarget.Newest();
         }
@@ -277,9 +290,17 @@ final class BackupCommand {
     void verify(
             @Mixin Output output,
             @Mixin StoreFlags flags,
+            @Option(
+                            names = "--encryption-config",
+                            paramLabel = "FILE",
+                            description =
+                                    "Also decrypt every value, to prove that this file's keys are the right ones.")
+                    @Nullable
+                    Path encryptionConfig,
             @Option(names = "--plugin-dir", paramLabel = "DIR", description = PLUGINS) @Nullable Path pluginDir)
             throws IOException {
-        try (BackupStore store = flags.open(pluginDir)) {
+        try (BackupStore store = flags.open(pluginDir);
+                OfflineKeys keys = encryptionConfig == null ? null : OfflineKeys.open(encryptionConfig, pluginDir)) {
             Catalog catalog = Catalog.read(store);
             List<StoredLineage> lineages = flags.candidates(store, catalog);
             if (lineages.size() > 1) {
@@ -292,15 +313,30 @@ final class BackupCommand {
                 RestorePlan plan = new RestoreRequest(
                                 new RestoreTarget.Newest(), flags.clusterId(), timeline, Shortfall.WARN)
                         .plan(store, catalog);
-                ChainReader.Result result = output.await(() -> BackupRestoration.verify(store, plan));
-                report(output, result);
-                verified.add(BackupJson.of(result));
+                verified.add(keys == null ? verifyFiles(store, plan, output) : verifyValues(store, plan, keys, output));
                 output.line("revision " + plan.revision() + " can be restored from "
                         + plan.chain().size() + " files"
                         + (lineages.size() > 1 ? " of timeline " + lineage.timeline() : ""));
             }
             output.json(json);
         }
+    }
+
+    private static ObjectNode verifyFiles(BackupStore store, RestorePlan plan, Output output) throws IOException {
+        ChainReader.Result result = output.await(() -> BackupRestoration.verify(store, plan, file -> {}));
+        report(output, result);
+        return BackupJson.of(result);
+    }
+
+    private static ObjectNode verifyValues(BackupStore store, RestorePlan plan, OfflineKeys keys, Output output)
+            throws IOException {
+        SnapshotDecryption.Verified result = output.await(() -> SnapshotDecryption.verify(store, plan, keys.editor()));
+        warn(output, result.chain());
+        if (result.decrypted() == 0 && result.chain().neededKeys().isEmpty()) {
+            output.warn("no value in these files is encrypted, so they prove nothing about --encryption-config");
+        }
+        output.line("every value can be read: decrypted=" + result.decrypted());
+        return BackupJson.of(result.chain()).put("decrypted", result.decrypted());
     }
 
     /** Whether the store has encrypted files that are unreadable because its configuration has no key service. */
@@ -319,7 +355,7 @@ final class BackupCommand {
                 flags.open(member.config().pluginDir(), member.config().backupConfig())) {
             Catalog catalog = Catalog.read(store);
 
-            RestorePlan plan = flags.plan(store, catalog, target, output);
+            RestorePlan plan = flags.plan(store, catalog, target, output::line);
             RevisionBump needed = RevisionBump.of(catalog, RestoreRecord.read(store), plan.revision());
             Bump bump = given instanceof Bump.By ? given : new Bump.Auto(needed.highest());
             BackupRestoration.Restored restored;
@@ -332,6 +368,10 @@ final class BackupCommand {
             OfflineRestore.into(member.config())
                     .splitWarning(result.savedVoters())
                     .ifPresent(output::warn);
+            if (point.isRelative() && member.config().initialCluster().members().size() > 1) {
+                output.warn("a duration gives another state each time: restore the other members with --to "
+                        + plan.end().time());
+            }
             if (bump instanceof Bump.By by) {
                 needed.warning(by.revisions()).ifPresent(output::warn);
             }
@@ -341,8 +381,11 @@ final class BackupCommand {
         }
     }
 
-    static Instant instant(String time, Output output) {
+    /** Reads a flag's time, or its duration as that long ago. */
+    static Instant instant(String flag, String time, Output output) {
         return Times.parse(time)
-                .orElseThrow(() -> output.misuse("--to: '" + time + "' (expected: " + Times.EXPECTED + ")"));
+                .or(() -> Durations.parse(time).map(ago -> Instant.now().minus(ago.abs())))
+                .orElseThrow(() ->
+                        output.misuse(flag + ": '" + time + "' (expected: as in 72h, or " + Times.EXPECTED + ")"));
     }
 }

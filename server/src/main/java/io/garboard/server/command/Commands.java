@@ -13,6 +13,7 @@ import java.io.StringWriter;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -146,6 +147,8 @@ public final class Commands implements Runnable {
                             root.getSubcommands().get(moved.get(0)), "put the flags after \"" + moved.get(0) + "\""),
                     given);
         }
+        // An @FILE among the arguments of the command that backup open runs is not for picocli to read.
+        root.setExpandAtFiles(Collections.indexOfSubList(moved, List.of("backup", "open")) != 0);
         return root.execute(moved.toArray(String[]::new));
     }
 

@@ -1,5 +1,6 @@
 package io.garboard.server.command;
 
+import com.google.protobuf.ByteString;
 import io.garboard.backup.Catalog;
 import io.garboard.backup.RestorePlan;
 import io.garboard.core.datadir.DataDir;
@@ -14,6 +15,7 @@ import io.garboard.server.launch.DataDirectory;
 import io.garboard.server.wiring.OfflineRestore;
 import io.garboard.server.wiring.SnapshotDecryption;
 import io.garboard.spi.backup.BackupStore;
+import io.garboard.undelete.names.KeyText;
 import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
@@ -66,6 +68,13 @@ final class ExportCommand implements Callable<Integer> {
     private boolean keepProxyEncryption;
 
     @Option(
+            names = "--prefix",
+            paramLabel = "PREFIX",
+            description = "Write only one tenant: the keys under this --etcd-prefix and their leases, and no users."
+                    + " A missing slash is added at its end.")
+    private @Nullable String prefix;
+
+    @Option(
             names = "--wal-dir",
             paramLabel = "DIR",
             description = "If SOURCE is a data directory: the value that its member was started with.")
@@ -91,6 +100,10 @@ final class ExportCommand implements Callable<Integer> {
             throw output.misuse("give SOURCE and PLAIN-FILE, or --backup-config and PLAIN-FILE");
         } else if (!backups.isGiven() && (backups.choosesLineage() || point.isGiven())) {
             throw output.misuse("--to, --to-revision, --cluster and --timeline need --backup-config");
+        } else if (prefix != null && prefix.replace("/", "").isEmpty()) {
+            throw output.misuse("--prefix: '" + prefix + "' (expected: a tenant's prefix, such as /tenant-a)");
+        } else if (prefix != null && keepProxyEncryption) {
+            throw output.misuse("--prefix cannot keep the proxies' encryption, since all tenants share their keyring");
         }
         Path target = paths.get(paths.size() - 1);
         if (Files.exists(target)) {
@@ -99,7 +112,7 @@ final class ExportCommand implements Callable<Integer> {
         long values = output.await(() -> write(paths.get(0), target));
         String state = keepProxyEncryption
                 ? " is in clear except for values that a proxy encrypted"
-                : " has everything in clear";
+                : " has everything" + (prefix == null ? "" : " under " + KeyText.of(tenant())) + " in clear";
         if (term > 0) {
             output.line("the member's WAL ends in term " + term);
         }
@@ -164,12 +177,17 @@ final class ExportCommand implements Callable<Integer> {
         state.corruptionWarning().ifPresent(output::warn);
         revision = state.check().revision();
         return SnapshotDecryption.run(
-                state, target, new SnapshotDecryption.Keys(encryptionConfig, pluginDir, keepProxyEncryption));
+                state, tenant(), target, new SnapshotDecryption.Keys(encryptionConfig, pluginDir, keepProxyEncryption));
+    }
+
+    /** Returns the prefix with a slash at its end, so that /a leaves out /ab. Empty without {@code --prefix}. */
+    private ByteString tenant() {
+        return prefix == null ? ByteString.EMPTY : KeyText.parse(prefix.endsWith("/") ? prefix : prefix + "/");
     }
 
     private void restore(ScratchMember member) throws IOException {
         try (BackupStore store = backups.open(pluginDir)) {
-            RestorePlan plan = backups.plan(store, Catalog.read(store), point.target(output), output);
+            RestorePlan plan = backups.plan(store, Catalog.read(store), point.target(output), output::line);
             BackupCommand.warn(
                     output,
                     BackupRestoration.run(member.restoration(), store, plan, Bump.NONE, left -> {})

@@ -2,8 +2,6 @@ package io.garboard.server.command;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.garboard.client.MemberClient;
-import io.garboard.config.Durations;
-import io.garboard.config.Times;
 import io.garboard.kubernetes.ObjectText;
 import io.garboard.server.launch.ExitCode;
 import io.garboard.undelete.cluster.LiveCluster;
@@ -54,7 +52,7 @@ final class HistoryCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         ObjectFlags.Selector selector = objects.selector(member.takeStoreKeys(), output);
         sources.check(output);
-        Instant from = since();
+        Instant from = BackupCommand.instant("--since", since, output);
         try (MemberClient client = member.open();
                 SourceFlags opened = sources;
                 Spool spool = opened.spool();
@@ -66,13 +64,6 @@ final class HistoryCommand implements Callable<Integer> {
             progress.printAbove(lines::finish);
         }
         return ExitCode.OK;
-    }
-
-    private Instant since() {
-        return Times.parse(since)
-                .or(() -> Durations.parse(since).map(ago -> Instant.now().minus(ago.abs())))
-                .orElseThrow(() ->
-                        output.misuse("--since: '" + since + "' (expected: as in 72h, or " + Times.EXPECTED + ")"));
     }
 
     /** Prints each change as it is read, so that memory use does not grow with the length of the history. */

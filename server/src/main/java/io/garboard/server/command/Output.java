@@ -89,7 +89,12 @@ final class Output {
     }
 
     void warn(String text) {
-        spec.commandLine().getErr().println("warning: " + Printable.escape(text));
+        note("warning: " + text);
+    }
+
+    /** Prints a line on stderr, for a command whose stdout belongs to another program. */
+    void note(String text) {
+        spec.commandLine().getErr().println(Printable.escape(text));
     }
 
     Progress progress(String what) {

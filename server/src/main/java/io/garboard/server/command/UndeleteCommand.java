@@ -37,7 +37,7 @@ final class UndeleteCommand implements Callable<Integer> {
             names = "--to",
             paramLabel = "TIME",
             description =
-                    "Restore the state at this time, such as 2026-12-17T09:30:00Z. Default: just before the most recent deletion began.")
+                    "Restore the state at this time, such as 2026-12-17T09:30:00Z, or this long ago, such as 1h. Default: just before the most recent deletion began.")
     private @Nullable String time;
 
     @Option(
@@ -156,6 +156,8 @@ final class UndeleteCommand implements Callable<Integer> {
         if (revision != null) {
             return new Point.AtRevision(revision);
         }
-        return time == null ? new Point.BeforeDeletion() : new Point.AtTime(BackupCommand.instant(time, output));
+        return time == null
+                ? new Point.BeforeDeletion()
+                : new Point.AtTime(BackupCommand.instant("--to", time, output));
     }
 }

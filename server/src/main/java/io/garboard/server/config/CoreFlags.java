@@ -120,6 +120,11 @@ public final class CoreFlags {
     }
 
     public MemberConfig member(WalIdentity identity, ClusterSettings settings, Path walDirectory) {
+        return member(identity, settings, walDirectory, Duration.ZERO);
+    }
+
+    /** Returns the configuration of a member whose restored leases live longer by {@code leaseHold}. */
+    public MemberConfig member(WalIdentity identity, ClusterSettings settings, Path walDirectory, Duration leaseHold) {
         NodeConfig defaults = NodeConfig.of(identity.clusterId(), identity.memberId());
         return new MemberConfig(
                 name(),
@@ -146,7 +151,7 @@ public final class CoreFlags {
                                 snapshotCount,
                                 flags.number("snapshot-catchup-entries"),
                                 defaults.retention().logBytesMax()),
-                lease,
+                lease.holding(leaseHold),
                 watch,
                 buffer,
                 applyConfig,

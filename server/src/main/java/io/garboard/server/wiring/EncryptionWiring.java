@@ -12,11 +12,13 @@ import io.garboard.core.service.KvService;
 import io.garboard.core.task.MemberThreads;
 import io.garboard.encryption.config.EncryptionConfig;
 import io.garboard.encryption.config.EncryptionConfigFile;
+import io.garboard.encryption.config.EncryptionSettings;
 import io.garboard.encryption.config.KeyServiceCatalog;
 import io.garboard.encryption.config.KeyServices;
 import io.garboard.encryption.keyring.Keyring;
 import io.garboard.encryption.keyring.KeyringEditor;
 import io.garboard.encryption.keyring.KeyringUnwrapper;
+import io.garboard.encryption.member.EncryptionClock;
 import io.garboard.encryption.member.MemberEncryption;
 import io.garboard.encryption.member.StateDecryption;
 import io.garboard.health.Check;
@@ -34,6 +36,7 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -134,6 +137,35 @@ final class EncryptionWiring implements AutoCloseable {
             KvService stored,
             MetricsRegistry metrics)
             throws StartException {
+        return start(config, keyServices, core, stored, metrics, config == null ? null : config.settings());
+    }
+
+    /**
+     * Starts the encryption of a temporary copy, and waits for its keys. It takes only the key service from the
+     * configuration, and so neither rotates a key nor decrypts stored values.
+     */
+    static EncryptionWiring startForCopy(
+            @Nullable EncryptionConfig config,
+            KeyServiceCatalog keyServices,
+            EncryptionService core,
+            KvService stored,
+            MetricsRegistry metrics)
+            throws StartException, InterruptedException {
+        EncryptionWiring started = start(config, keyServices, core, stored, metrics, null);
+        while (started.unwrapper != null && !core.state().getKeyring().isEmpty() && started.unwrapper.isPending()) {
+            TimeUnit.MILLISECONDS.sleep(10);
+        }
+        return started;
+    }
+
+    private static EncryptionWiring start(
+            @Nullable EncryptionConfig config,
+            KeyServiceCatalog keyServices,
+            EncryptionService core,
+            KvService stored,
+            MetricsRegistry metrics,
+            @Nullable EncryptionSettings settings)
+            throws StartException {
         EncryptionMeters meters = new EncryptionMeters(metrics.meters());
         if (config == null) {
             MemberEncryption encryption = MemberEncryption.notConfigured(core);
@@ -159,7 +191,7 @@ final class EncryptionWiring implements AutoCloseable {
         meters.bind(unwrapper);
         unwrapper.start(MemberThreads.system());
         MemberEncryption encryption =
-                MemberEncryption.start(core, config.settings(), unwrapper, MemberThreads.system());
+                MemberEncryption.start(core, settings, unwrapper, MemberThreads.system(), EncryptionClock.SYSTEM);
         meters.bind(encryption, core);
         encryption.adoptSecrets(stored, MemberThreads.system(), meters.secretsInClear());
         LOG.info(

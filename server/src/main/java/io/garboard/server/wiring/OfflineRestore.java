@@ -11,6 +11,7 @@ import io.garboard.server.flags.FlagException;
 import io.garboard.server.launch.DataDirectory;
 import io.garboard.server.launch.HaltingFaultHandler;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -18,6 +19,9 @@ import java.util.Objects;
 
 /** Sets up the restore commands with the backends and the cluster identity that a member's flags specify. */
 public final class OfflineRestore {
+
+    /** Nobody renews the leases of a scratch member, and their expiry would delete keys from the state. */
+    private static final Duration LEASE_HOLD = Duration.ofDays(365);
 
     private OfflineRestore() {}
 
@@ -35,18 +39,22 @@ public final class OfflineRestore {
     }
 
     public static ScratchMember.Settings scratch(ConfiguredBackends backends) throws IOException {
-        ServerConfig config = scratchConfig(List.of());
+        return scratch(backends, scratchConfig(List.of()));
+    }
+
+    static ScratchMember.Settings scratch(ConfiguredBackends backends, ServerConfig config) throws IOException {
         return new ScratchMember.Settings(
                 new FileDisk(),
                 backends::backends,
                 config.startFlags(config.backend(), backends.catalog().names()),
                 config.core().cluster(),
                 new ClusterBootstrap(config).newCluster(),
-                (plan, wal) -> config.core().member(Objects.requireNonNull(plan.identity()), plan.settings(), wal),
+                (plan, wal) ->
+                        config.core().member(Objects.requireNonNull(plan.identity()), plan.settings(), wal, LEASE_HOLD),
                 new HaltingFaultHandler());
     }
 
-    private static ServerConfig scratchConfig(List<String> moreFlags) throws IOException {
+    static ServerConfig scratchConfig(List<String> moreFlags) throws IOException {
         List<String> flags = new ArrayList<>(
                 List.of("--data-dir=.", "--force-new-cluster", "--unsafe-no-fsync", "--quota-backend-bytes=-1"));
         flags.addAll(moreFlags);

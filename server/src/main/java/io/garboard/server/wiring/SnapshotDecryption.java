@@ -1,6 +1,9 @@
 package io.garboard.server.wiring;
 
 import com.google.protobuf.ByteString;
+import io.garboard.backup.ChainReader;
+import io.garboard.backup.RestorePlan;
+import io.garboard.core.command.EncryptionState;
 import io.garboard.core.restore.KeyHistory;
 import io.garboard.core.restore.SavedState;
 import io.garboard.encryption.keyring.KeyringEditor;
@@ -8,14 +11,16 @@ import io.garboard.encryption.member.StateDecryption;
 import io.garboard.etcd.mvcc.KeyValue;
 import io.garboard.etcdproxy.encryption.ProxyDecryption;
 import io.garboard.etcdproxy.encryption.ProxyKeys;
+import io.garboard.lifecycle.restore.BackupRestoration;
 import io.garboard.server.plugin.OfflineKeys;
+import io.garboard.spi.backup.BackupStore;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Writes a decrypted copy of a snapshot for etcd, whether a member or a proxy encrypted its values. */
+/** Decrypts a saved state, to export it or to prove its keys, whether a member or a proxy encrypted its values. */
 public final class SnapshotDecryption {
 
     /**
@@ -31,9 +36,9 @@ public final class SnapshotDecryption {
     private long decrypted;
 
     private SnapshotDecryption(
-            SavedState snapshot, List<KeyValue> proxyStates, boolean keepsProxies, @Nullable KeyringEditor keys)
+            EncryptionState state, List<KeyValue> proxyStates, boolean keepsProxies, @Nullable KeyringEditor keys)
             throws IOException {
-        member = keys == null ? null : StateDecryption.of(snapshot.encryption(), keys);
+        member = keys == null ? null : StateDecryption.of(state, keys);
         List<ByteString> states = new ArrayList<>();
         for (KeyValue row : proxyStates) {
             states.add(withoutMembersLayer(row.toByteArray()).getValue());
@@ -48,9 +53,10 @@ public final class SnapshotDecryption {
     /**
      * Writes the decrypted copy to {@code target}, and returns the number of values decrypted.
      *
+     * @param prefix the prefix of the keys to copy; empty for the whole state
      * @throws IOException if any value cannot be decrypted; {@code target} is then not created
      */
-    public static long run(SavedState snapshot, Path target, Keys keys) throws IOException {
+    public static long run(SavedState snapshot, ByteString prefix, Path target, Keys keys) throws IOException {
         List<KeyValue> proxyStates = keys.keepsProxies ? List.of() : KeyHistory.read(snapshot, ProxyKeys.ENCRYPTION);
         boolean isEncrypted = !snapshot.encryption().getKeyring().isEmpty()
                 || proxyStates.stream().anyMatch(row -> !row.getValue().isEmpty());
@@ -60,11 +66,35 @@ public final class SnapshotDecryption {
         }
         try (OfflineKeys opened = config == null ? null : OfflineKeys.open(config, keys.pluginDir)) {
             SnapshotDecryption decryption = new SnapshotDecryption(
-                    snapshot, proxyStates, keys.keepsProxies, opened == null ? null : opened.editor());
-            snapshot.copy(target, decryption::rewrite);
+                    snapshot.encryption(), proxyStates, keys.keepsProxies, opened == null ? null : opened.editor());
+            if (prefix.isEmpty()) {
+                snapshot.copy(target, decryption::rewrite);
+            } else {
+                snapshot.copy(target, prefix, decryption::rewrite);
+            }
             // Each value was counted twice: the copy makes two passes, the first to size the file.
             return decryption.decrypted / 2;
         }
+    }
+
+    /** A chain of backup files whose values have all been read, and how many of those were encrypted. */
+    public record Verified(ChainReader.Result chain, long decrypted) {}
+
+    /**
+     * Verifies the plan's files, and decrypts every value. It reads them twice, because a restored member uses the
+     * keyring of the whole chain: that of an early file may need a key that is no longer needed.
+     */
+    public static Verified verify(BackupStore store, RestorePlan plan, KeyringEditor keys) throws IOException {
+        List<KeyValue> proxyStates = new ArrayList<>();
+        ChainReader.Result chain = BackupRestoration.verify(
+                store, plan, file -> proxyStates.addAll(KeyHistory.read(file, ProxyKeys.ENCRYPTION)));
+        SnapshotDecryption decryption = new SnapshotDecryption(chain.encryption(), proxyStates, false, keys);
+        long[] revision = {0};
+        var unused = BackupRestoration.verify(store, plan, file -> {
+            long last = KeyHistory.scan(file, revision[0], key -> true, row -> decryption.rewrite(row.toByteArray()));
+            revision[0] = Math.max(revision[0], last);
+        });
+        return new Verified(chain, decryption.decrypted);
     }
 
     private byte[] rewrite(byte[] stored) throws IOException {

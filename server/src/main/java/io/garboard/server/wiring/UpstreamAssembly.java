@@ -38,13 +38,21 @@ public final class UpstreamAssembly implements ProxyProcess.Assembly {
 
     private final WarmUp warmUp;
 
-    private UpstreamAssembly(WarmUp warmUp) {
+    private final boolean isForCopy;
+
+    private UpstreamAssembly(WarmUp warmUp, boolean isForCopy) {
+        this.isForCopy = isForCopy;
         this.warmUp = warmUp;
     }
 
     /** Creates the assembly, and starts loading Armeria and, if {@code crypto}, the cryptography in the background. */
     public static UpstreamAssembly warmingUp(boolean crypto) {
-        return new UpstreamAssembly(WarmUp.start(crypto));
+        return new UpstreamAssembly(WarmUp.start(crypto), false);
+    }
+
+    /** Creates the assembly of a proxy in front of a {@link ServedCopy}, which leaves keys and stored values alone. */
+    static UpstreamAssembly forCopy(WarmUp warmUp) {
+        return new UpstreamAssembly(warmUp, true);
     }
 
     @Override
@@ -80,12 +88,15 @@ public final class UpstreamAssembly implements ProxyProcess.Assembly {
                 files.monitor(tlsTimer, metrics.meters(), "successor");
             }
             SharedEncryption shared = parts.add(new SharedEncryption(upstream, config.name(), System::nanoTime));
-            EncryptionWiring encryption =
-                    parts.add(EncryptionWiring.start(encryptionConfig, keyServices, shared, upstream.kv(), metrics));
+            EncryptionWiring encryption = parts.add(
+                    isForCopy
+                            ? EncryptionWiring.startForCopy(
+                                    encryptionConfig, keyServices, shared, upstream.kv(), metrics)
+                            : EncryptionWiring.start(encryptionConfig, keyServices, shared, upstream.kv(), metrics));
             Member served = encryption
                     .encryption()
                     .decorate(shared.guarded(
-                            encryptionConfig == null
+                            encryptionConfig == null || isForCopy
                                     ? List.of()
                                     : encryptionConfig.settings().prefixes()));
             ProxyServer proxy = new ProxyServer(

@@ -88,6 +88,28 @@ class CommandsTest {
         assertThat(out() + err()).contains(text);
     }
 
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            backup open                                                     | 2 | either --backup-config or --snapshot
+            backup open --snapshot DIR/s --backup-config DIR/b              | 2 | either --backup-config or --snapshot
+            backup open --snapshot DIR/s --to 1h                            | 2 | need --backup-config
+            backup open --backup-config DIR/b --to soon                     | 2 | as in 72h
+            backup open --snapshot DIR/s --apiserver-flag=--v=2             | 2 | needs --apiserver
+            backup open --snapshot DIR/s --temp-dir DIR/absent              | 2 | is not a directory
+            backup open --snapshot DIR/s -- DIR/absent                      | 1 | there is no program
+            backup open --snapshot DIR/s --temp-dir DIR -- true             | 1 | DIR/s
+            snapshot export DIR/s DIR/t --prefix /                          | 2 | a tenant's prefix
+            snapshot export DIR/s DIR/t --prefix /a --keep-proxy-encryption | 2 | share their keyring
+            """)
+    void aLookAtThePastRefusesBadInputAndLeavesNothing(
+            String command, int exitCode, String text, @TempDir Path directory) {
+        assertThat(run(command.replace("DIR", directory.toString()).split(" ", -1)))
+                .as(err())
+                .isEqualTo(exitCode);
+        assertThat(err()).contains(text.replace("DIR", directory.toString()));
+        assertThat(directory).isEmptyDirectory();
+    }
+
     @Test
     void preflightChecksAProxysManifest(@TempDir Path directory) throws IOException {
         environment.put("ETCDCTL_ENDPOINTS", "unix://" + directory.resolve("absent"));

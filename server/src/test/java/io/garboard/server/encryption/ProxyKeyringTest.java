@@ -218,7 +218,8 @@ final class ProxyKeyringTest {
 
     private long decrypt(Path plain, Path config) throws Exception {
         try (SavedState state = SavedState.open(snapshot(), false)) {
-            return SnapshotDecryption.run(state, plain, new SnapshotDecryption.Keys(config, null, false));
+            return SnapshotDecryption.run(
+                    state, ByteString.EMPTY, plain, new SnapshotDecryption.Keys(config, null, false));
         }
     }
 }

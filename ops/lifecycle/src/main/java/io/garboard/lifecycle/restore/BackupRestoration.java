@@ -36,11 +36,12 @@ public final class BackupRestoration {
      *
      * @throws IOException if a file is unreadable, even if a restore can do without it
      */
-    public static ChainReader.Result verify(BackupStore store, RestorePlan plan) throws IOException {
+    public static ChainReader.Result verify(BackupStore store, RestorePlan plan, ChainReader.Visitor visitor)
+            throws IOException {
         ScratchDirectory work = ScratchDirectory.create();
         ChainReader reader = new ChainReader(store, new Workspace(work.path(), 1 << 20));
         try {
-            return reader.verify(plan);
+            return reader.verify(plan, visitor);
         } catch (UnreadableBackupException e) {
             RestorePlan other = ChainReader.withFallback(store, plan.avoiding(e), reader::verify)
                     .plan();

@@ -24,6 +24,7 @@ import io.garboard.lifecycle.startup.StartEnvironment;
 import io.garboard.lifecycle.startup.StartFlags;
 import io.garboard.lifecycle.startup.Startup;
 import io.garboard.spi.storage.StorageException;
+import java.io.Closeable;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.io.OutputStream;
@@ -35,10 +36,10 @@ import java.util.function.BiFunction;
 import java.util.function.Consumer;
 
 /**
- * A temporary data directory in which a single member runs, without a network, just long enough to take a snapshot.
- * This is needed because only a running member applies its WAL. Closing deletes the directory.
+ * A temporary data directory in which a single member runs, without peers, to take a snapshot, since only a running
+ * member applies its WAL, or to serve a copy. Closing deletes the directory.
  */
-public final class ScratchMember implements AutoCloseable {
+public final class ScratchMember implements Closeable {
 
     /**
      * How the member runs.
@@ -93,7 +94,6 @@ public final class ScratchMember implements AutoCloseable {
         Path file = snapshotFile();
         try (RaftMember member = start();
                 OutputStream out = Files.newOutputStream(file)) {
-            awaitReplay(member);
             Semaphore ready = new Semaphore(0);
             SnapshotStream stream = member.backup().changesAfter(0, ready::release);
             while (!stream.isComplete()) {
@@ -117,6 +117,18 @@ public final class ScratchMember implements AutoCloseable {
         // Free the disk space, which the caller needs for the exported copy of the snapshot.
         dir.disk().deleteTree(dir.path(Name.MEMBER));
         return SavedState.open(file, false);
+    }
+
+    /** Starts the member, and waits until it has applied its whole WAL. The caller closes it. */
+    public RaftMember start() throws IOException, StorageException, InterruptedException {
+        RaftMember member = open();
+        try {
+            awaitReplay(member);
+            return member;
+        } catch (IOException | InterruptedException | RuntimeException e) {
+            member.close();
+            throw e;
+        }
     }
 
     /** Waits until the WAL is applied. Retries while there is progress, as a long replay exceeds a request timeout. */
@@ -152,7 +164,7 @@ public final class ScratchMember implements AutoCloseable {
                 dir, settings.flags, settings.base.keepingRevision(), settings.host, StartEnvironment.system());
     }
 
-    private RaftMember start() throws IOException, StorageException {
+    private RaftMember open() throws IOException, StorageException {
         Lifecycle lifecycle = lifecycle();
         dir.disk().createDirectories(dir.path(Name.SNAP));
         Need need = ((Need.Configure) lifecycle.begin()).then().with(new Mode.Isolated());

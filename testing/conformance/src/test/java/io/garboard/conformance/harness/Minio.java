@@ -1,8 +1,13 @@
 package io.garboard.conformance.harness;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 
 /** A real MinIO on loopback, with one bucket. */
@@ -47,8 +52,69 @@ public final class Minio implements AutoCloseable {
 
     /** The {@code store} section of a backup config. Members retry until MinIO is up. */
     public String storeConfig() {
+        return storeConfig("credentials");
+    }
+
+    /** The same with credentials that may only list and read, which it checks with an upload. Needs curl. */
+    public String readOnlyStoreConfig() throws IOException, InterruptedException {
+        String policy = """
+                Policy={"Version": "2012-10-17", "Statement": [{"Effect": "Allow",
+                "Action": ["s3:ListBucket", "s3:GetObject"], "Resource": ["arn:aws:s3:::*"]}]}""";
+        String session = curl(
+                "sts",
+                USER + ":" + PASSWORD,
+                "/",
+                "-d",
+                "Action=AssumeRole&Version=2011-06-15",
+                "--data-urlencode",
+                policy);
+        String key = element(session, "AccessKeyId");
+        String secret = element(session, "SecretAccessKey");
+        String token = element(session, "SessionToken");
+        assertThat(curl(
+                        "s3",
+                        key + ":" + secret,
+                        "/backups/probe",
+                        "-XPUT",
+                        "-d",
+                        "",
+                        "-H",
+                        "x-amz-security-token: " + token))
+                .contains("AccessDenied");
+        Files.writeString(
+                directory.resolve("read-only"),
+                "[default]\naws_access_key_id=" + key + "\naws_secret_access_key=" + secret + "\naws_session_token="
+                        + token + "\n");
+        return storeConfig("read-only");
+    }
+
+    private String curl(String service, String user, String path, String... arguments)
+            throws IOException, InterruptedException {
+        List<String> command = new ArrayList<>(List.of(
+                "curl",
+                "-sS",
+                "--noproxy",
+                "*",
+                "--aws-sigv4",
+                "aws:amz:us-east-1:" + service,
+                "-u",
+                user,
+                "http://" + address + path));
+        command.addAll(List.of(arguments));
+        Process curl = new ProcessBuilder(command).redirectErrorStream(true).start();
+        String out = new String(curl.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertThat(curl.waitFor()).as(out).isZero();
+        return out;
+    }
+
+    private static String element(String xml, String name) {
+        assertThat(xml).contains("<" + name + ">");
+        return xml.replaceFirst("(?s).*<" + name + ">(.*)</" + name + ">.*", "$1");
+    }
+
+    private String storeConfig(String credentials) {
         return "store: {type: s3, bucket: backups, region: us-east-1, endpoint: 'http://" + address
-                + "', credentialsFile: " + directory.resolve("credentials") + "}\n";
+                + "', credentialsFile: " + directory.resolve(credentials) + "}\n";
     }
 
     @Override

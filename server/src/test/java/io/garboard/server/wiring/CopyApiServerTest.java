@@ -1,0 +1,30 @@
+package io.garboard.server.wiring;
+
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class CopyApiServerTest {
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "--etcd-servers=http://127.0.0.1:1",
+                "--etcd_servers_overrides=/events#http://127.0.0.1:1",
+                "--egress-selector-config-file=",
+                "--anonymous-auth",
+                "--",
+                "value"
+            })
+    void aFlagThatWouldOpenTheCopyToOthersIsRefused(String flag, @TempDir Path directory) throws IOException {
+        try (CopyAccess access = new CopyAccess(directory)) {
+            assertThatThrownBy(() -> new CopyApiServer(access, List.of(flag)))
+                    .hasMessageStartingWith("--apiserver-flag");
+        }
+    }
+}
