@@ -37,7 +37,7 @@ public final class CopyApiServer implements Closeable {
 
     /** The shell becomes the program. Its child kills that when the input ends, which it does with this process. */
     private static final String KILL_AT_END =
-            "exec 3<&0 </dev/null; (trap '' HUP INT QUIT TERM; read -r _ <&3; kill -KILL $$) & exec \"$@\"";
+            "exec 3<&0 </dev/null; (trap '' HUP INT QUIT TERM; read -r _ <&3; kill -KILL $$ 2>&-) & exec \"$@\"";
 
     /**
      * Sends all other traffic to a proxy that cannot exist: that for webhooks of admission and conversion, aggregated
