@@ -79,6 +79,7 @@
     <spring-security.version>7.2.1</spring-security.version>
     <nimbus-jose-jwt.version>10.11.1</nimbus-jose-jwt.version>
     <bouncycastle.version>1.87</bouncycastle.version>
+    <java-diff-utils.version>4.16</java-diff-utils.version>
     <corretto-crypto.version>2.5.0</corretto-crypto.version>
     <!-- Both jars have their library at the same path, so this machine's must come first. Packages keep one. -->
     <corretto-crypto.first>linux-x86_64</corretto-crypto.first>
@@ -248,6 +249,11 @@
         <groupId>org.springframework.security</groupId>
         <artifactId>spring-security-crypto</artifactId>
         <version>${spring-security.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.github.java-diff-utils</groupId>
+        <artifactId>java-diff-utils</artifactId>
+        <version>${java-diff-utils.version}</version>
       </dependency>
       <dependency>
         <groupId>org.bouncycastle</groupId>

@@ -2,8 +2,11 @@ package io.garboard.console;
 
 import com.google.protobuf.ByteString;
 import io.garboard.core.row.ResponseBuffer;
+import io.garboard.core.service.ControlPlanes;
+import io.garboard.core.service.KubernetesPrefixes;
 import io.garboard.core.service.KvService;
 import io.garboard.core.service.RequestContext;
+import io.garboard.etcd.mvcc.KeyValue;
 import io.garboard.etcd.rpc.RangeRequest;
 import io.garboard.etcd.wire.RangeResponse;
 import java.io.IOException;
@@ -13,6 +16,8 @@ public final class KeyReader {
 
     /** A zero byte, which is etcd's range end for an unbounded range. */
     public static final ByteString ALL = ByteString.copyFrom(new byte[1]);
+
+    private static final int CONTROL_PLANES_MAX = 1_000;
 
     private final KvService kv;
 
@@ -31,6 +36,18 @@ public final class KeyReader {
                 .setKey(key.isEmpty() ? ALL : key)
                 .setRangeEnd(ALL)
                 .setSerializable(true);
+    }
+
+    /** Returns the configured control planes, and those that the store has besides. */
+    public KubernetesPrefixes withFound(KubernetesPrefixes configured) throws IOException, InterruptedException {
+        ControlPlanes.Keys<InterruptedException> first = (start, end) -> {
+            RangeResponse response = read(
+                    from(start).setRangeEnd(end).setLimit(1).setKeysOnly(true).build());
+            return response.getKvsCount() == 0
+                    ? null
+                    : KeyValue.parseFrom(response.getKvs(0)).getKey();
+        };
+        return configured.and(ControlPlanes.find(first, CONTROL_PLANES_MAX).toArray(String[]::new));
     }
 
     public RangeResponse read(RangeRequest request) throws IOException, InterruptedException {

@@ -10,10 +10,14 @@ import io.garboard.undelete.history.ChangeLog;
 import io.garboard.undelete.history.Spool;
 import io.garboard.undelete.names.Selection;
 import java.io.IOException;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -33,11 +37,24 @@ final class HistoryCommand implements Callable<Integer> {
     @Option(names = "--yaml", description = "Print each version as YAML, except those of Secrets.")
     private boolean yaml;
 
+    @Option(names = "--diff", description = "Print each change as a unified diff of the YAML, except those of Secrets.")
+    private boolean diff;
+
+    @Option(names = "--all", description = "Also list the updates of only the status or a controller's own records.")
+    private boolean all;
+
+    @Option(
+            names = "--to",
+            paramLabel = "TIME",
+            description = "Leave out the changes after this time, or this long ago.")
+    private @Nullable String to;
+
     @Option(
             names = "--since",
             paramLabel = "TIME",
-            description = "Read backups from the last full one before this time, or this long ago. Default: 24h.")
-    private String since = "24h";
+            description =
+                    "Read backups from the last full one before this time, or this long ago. Default: 24h before the end.")
+    private @Nullable String since;
 
     @Mixin
     private SourceFlags sources;
@@ -50,16 +67,22 @@ final class HistoryCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        ObjectFlags.Selector selector = objects.selector(member.takeStoreKeys(), output);
+        ObjectFlags.Selector selector = objects.selector(member.takeStoreKeys(), sources, output);
         sources.check(output);
-        Instant from = BackupCommand.instant("--since", since, output);
+        Instant end = to == null ? null : BackupCommand.instant("--to", to, output);
+        Instant from = since == null
+                ? Objects.requireNonNullElseGet(end, Instant::now).minus(Duration.ofDays(1))
+                : BackupCommand.instant("--since", since, output);
+        if (end != null && end.isBefore(from)) {
+            throw output.misuse("--to is before --since");
+        }
         try (MemberClient client = member.open();
                 SourceFlags opened = sources;
                 Spool spool = opened.spool();
                 Progress progress = output.progress("to read")) {
             LiveCluster cluster = new LiveCluster(client::services, member.requestSeconds());
             Selection selection = selector.select(cluster, false);
-            Lines lines = new Lines(selection, progress);
+            Lines lines = new Lines(selection, end, progress);
             ChangeLog.list(opened.open(cluster, selection, true, output, progress), selection, from, spool, lines);
             progress.printAbove(lines::finish);
         }
@@ -74,8 +97,14 @@ final class HistoryCommand implements Callable<Integer> {
         private final Progress progress;
         private long first;
         private long count;
+        private long folded;
+        private boolean hasManagers;
+        private final @Nullable Instant end;
+        /** The first revision that is known to be after {@link #end}. Later changes may have no time of their own. */
+        private long laterRevision = Long.MAX_VALUE;
 
-        Lines(Selection selection, Progress progress) {
+        Lines(Selection selection, @Nullable Instant end, Progress progress) {
+            this.end = end;
             this.selection = selection;
             this.progress = progress;
         }
@@ -97,7 +126,15 @@ final class HistoryCommand implements Callable<Integer> {
                     change.type() == Change.Type.DELETED || (change.type() == Change.Type.TERMINATING && isNamed);
             boolean isNoise = selection.withContents()
                     && selection.registry().parse(change.key()).resource().equals("events");
-            if (!isNoise && (isDeletion || !deleted)) {
+            if (end != null && change.time() != null && change.time().isAfter(end)) {
+                laterRevision = Math.min(laterRevision, change.revision());
+            }
+            if (isNoise || (deleted && !isDeletion) || change.revision() >= laterRevision) {
+                return;
+            }
+            if (change.isStatusOnly() && !all) {
+                folded++;
+            } else {
                 progress.printAbove(() -> print(change));
             }
         }
@@ -121,9 +158,13 @@ final class HistoryCommand implements Callable<Integer> {
                             type,
                             name,
                             change.manager().isEmpty() ? "-" : change.manager(),
-                            String.join(", ", change.details()))
+                            ChangeText.summary(change))
                     .stripTrailing());
             text.lines().forEach(line -> output.line("    " + line));
+            List<String> patch =
+                    diff && change.type() != Change.Type.EXISTING ? ChangeText.diff(change, name) : List.of();
+            patch.forEach(output::line);
+            hasManagers |= !change.manager().isEmpty();
             ObjectNode json = Output.object()
                     .put("name", name)
                     .put("key", change.key().toByteArray())
@@ -133,14 +174,27 @@ final class HistoryCommand implements Callable<Integer> {
                     .put("exactTime", change.exact())
                     .put("manager", change.manager());
             change.details().forEach(json.putArray("details")::add);
+            ChangeText.addFields(change, json.putArray("fields"));
+            if (!patch.isEmpty()) {
+                json.put("diff", String.join("\n", patch) + "\n");
+            }
             output.json(text.isEmpty() ? json : json.put("yaml", text));
         }
 
         void finish() {
+            if (folded > 0) {
+                output.note("updates of only the status or a controller's own records: " + folded
+                        + " left out, which --all lists");
+            }
+            if (hasManagers) {
+                output.line(
+                        "MANAGER is the field manager, which is a program. A store does not know the user: Kubernetes' audit log does");
+            }
             String none = count > 0
                     ? ""
                     : "no " + (deleted ? "deletion" : "version") + " of " + selection.name()
-                            + (selection.withContents() ? " or its objects" : "") + " is known; ";
+                            + (selection.withContents() ? " or its objects" : "") + " is known"
+                            + (end == null ? "" : " before --to") + "; ";
             output.line(none + "this history starts at revision " + first
                     + (first > 1
                             ? ". --backup-config and --since reach further back, and --timeline to before a restore"

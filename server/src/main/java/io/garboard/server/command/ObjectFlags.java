@@ -1,6 +1,7 @@
 package io.garboard.server.command;
 
-import io.garboard.core.service.KubernetesPrefixes;
+import com.google.protobuf.ByteString;
+import io.garboard.core.service.ControlPlanes;
 import io.garboard.undelete.cluster.KeyRange;
 import io.garboard.undelete.cluster.LiveCluster;
 import io.garboard.undelete.names.KeyText;
@@ -40,8 +41,9 @@ final class ObjectFlags {
     @Option(
             names = "--etcd-prefix",
             paramLabel = "PREFIX",
-            description = "kube-apiserver's --etcd-prefix. Default: /registry.")
-    private String etcdPrefix = KubernetesPrefixes.REGISTRY;
+            description =
+                    "kube-apiserver's --etcd-prefix. Default: that of the store's only control plane, or /registry.")
+    private @Nullable String etcdPrefix;
 
     /** Resolves the flags to a {@link Selection}. The cluster is needed only for resources that are not built in. */
     interface Selector {
@@ -55,7 +57,7 @@ final class ObjectFlags {
     }
 
     /** Validates the flags and returns their selector, without connecting to the cluster. */
-    Selector selector(List<String> keys, Output output) {
+    Selector selector(List<String> keys, SourceFlags sources, Output output) {
         int given = keys.size() + (prefix == null ? 0 : 1) + (object == null && namespace == null ? 0 : 1);
         if (given != 1 || keys.contains("")) {
             throw output.misuse("give one of: an object, --namespace, --key or --prefix"
@@ -64,20 +66,23 @@ final class ObjectFlags {
         if (namespace != null && !NAMESPACE.matcher(namespace).matches()) {
             throw output.misuse("--namespace: '" + namespace + "' (expected: lower-case letters, digits and '-')");
         }
-        Registry registry = new Registry(etcdPrefix);
         String within = Objects.requireNonNullElse(namespace, "");
-        String name = object;
-        if (name != null) {
-            return (cluster, withContents) -> {
-                Selection named = new Resources(registry, cluster).select(name, within);
+        ByteString raw = KeyText.parse(prefix != null ? prefix : keys.isEmpty() ? "" : keys.get(0));
+        return (cluster, withContents) -> {
+            Registry registry =
+                    new Registry(etcdPrefix != null ? etcdPrefix : found(raw, sources.keys(cluster), output));
+            if (object != null) {
+                Selection named = new Resources(registry, cluster).select(object, within);
                 return withContents ? named.includingContents() : named;
-            };
-        }
-        Selection selection = prefix != null
-                ? Selection.ofRange(registry, KeyRange.prefix(KeyText.parse(prefix)))
-                : keys.isEmpty()
-                        ? Selection.ofNamespace(registry, within)
-                        : Selection.ofKey(registry, KeyText.parse(keys.get(0)));
-        return (cluster, withContents) -> selection;
+            } else if (prefix != null) {
+                return Selection.ofRange(registry, KeyRange.prefix(raw));
+            }
+            return keys.isEmpty() ? Selection.ofNamespace(registry, within) : Selection.ofKey(registry, raw);
+        };
+    }
+
+    private String found(ByteString raw, ControlPlanes.Keys<RuntimeException> keys, Output output) throws IOException {
+        PrefixChoice choice = new PrefixChoice(keys, output::note);
+        return byName() ? choice.only() : choice.of(raw);
     }
 }

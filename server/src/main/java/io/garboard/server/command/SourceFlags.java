@@ -1,13 +1,19 @@
 package io.garboard.server.command;
 
+import com.google.common.collect.Iterables;
+import com.google.protobuf.ByteString;
 import io.garboard.backup.AmbiguousRestoreException;
 import io.garboard.backup.Catalog;
 import io.garboard.backup.StoredLineage;
+import io.garboard.core.restore.KeyHistory;
+import io.garboard.core.restore.SavedState;
+import io.garboard.core.service.ControlPlanes;
 import io.garboard.etcd.rpc.ResponseHeader;
 import io.garboard.server.history.BackupSegment;
 import io.garboard.server.history.SavedValues;
 import io.garboard.server.history.SnapshotSegment;
 import io.garboard.spi.backup.BackupStore;
+import io.garboard.undelete.cluster.KeyRange;
 import io.garboard.undelete.cluster.LiveCluster;
 import io.garboard.undelete.history.Segment;
 import io.garboard.undelete.history.Sources;
@@ -16,7 +22,9 @@ import io.garboard.undelete.names.Selection;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.NavigableSet;
 import java.util.Objects;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -67,6 +75,24 @@ final class SourceFlags implements AutoCloseable {
     /** Whether every source is known to be the live cluster's own past. */
     boolean isOwnPast() {
         return snapshot == null && !backups.choosesLineage();
+    }
+
+    /** Returns the keys in which to look for control planes. A chosen lineage has none, as it needs no cluster. */
+    ControlPlanes.Keys<RuntimeException> keys(LiveCluster cluster) throws IOException {
+        if (isOwnPast()) {
+            return (start, end) -> cluster.firstKey(new KeyRange(start, end), 0);
+        }
+        NavigableSet<ByteString> namespaces = new TreeSet<>(KeyRange.ORDER);
+        if (snapshot != null) {
+            try (SavedState state = SavedState.open(snapshot, skipHash, tempDir)) {
+                var unused = KeyHistory.scan(
+                        state,
+                        0,
+                        key -> key.toStringUtf8().contains(ControlPlanes.NAMESPACES),
+                        row -> namespaces.add(row.getKey()));
+            }
+        }
+        return (start, end) -> Iterables.getFirst(namespaces.subSet(start, end), null);
     }
 
     Spool spool() {

@@ -9,6 +9,7 @@ import io.garboard.console.wire.SpaceResponse;
 import io.garboard.console.wire.Usage;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -110,11 +111,10 @@ final class SpaceCommand implements Callable<Integer> {
                         ? "bytes and writes are estimated"
                         : "Counted " + space.getAgeMillis() / 1000 + " s ago, without history:");
         TextTable table = new TextTable();
-        if (by == Grouping.BOTH) {
-            table.add("RESOURCE", "NAMESPACE", "KEYS", "BYTES", "WRITES");
-        } else {
-            table.add(by.name(), "KEYS", "BYTES", "WRITES");
-        }
+        List<String> heads = new ArrayList<>(isShared(space) ? List.of("CONTROL PLANE") : List.of());
+        heads.addAll(by == Grouping.BOTH ? List.of("RESOURCE", "NAMESPACE") : List.of(by.name()));
+        heads.addAll(List.of("KEYS", "BYTES", "WRITES"));
+        table.add(heads.toArray());
         groups(space).forEach(entry -> table.add(row(entry.getKey(), entry.getValue())));
         out.print(table);
         print(out, "largest objects", space.getLargestList());
@@ -124,8 +124,11 @@ final class SpaceCommand implements Callable<Integer> {
 
     private List<Map.Entry<List<String>, Usage>> groups(SpaceResponse space) {
         Map<List<String>, Usage> sums = new LinkedHashMap<>();
+        boolean isShared = isShared(space);
         for (Usage usage : space.getUsageList()) {
-            sums.merge(by.keyOf(usage), usage, SpaceCommand::sum);
+            List<String> names = new ArrayList<>(isShared ? List.of(usage.getControlPlane()) : List.of());
+            names.addAll(by.keyOf(usage));
+            sums.merge(names, usage, SpaceCommand::sum);
         }
         return sums.entrySet().stream()
                 .sorted(Comparator.comparingLong((Map.Entry<List<String>, Usage> entry) ->
@@ -133,6 +136,15 @@ final class SpaceCommand implements Callable<Integer> {
                         .reversed())
                 .limit(limit())
                 .toList();
+    }
+
+    private static boolean isShared(SpaceResponse space) {
+        return space.getUsageList().stream()
+                        .map(Usage::getControlPlane)
+                        .filter(prefix -> !prefix.isEmpty())
+                        .distinct()
+                        .count()
+                > 1;
     }
 
     private ObjectNode json(SpaceResponse space) {
@@ -144,10 +156,14 @@ final class SpaceCommand implements Callable<Integer> {
                 .put("dbSizeQuota", space.getQuotaBytes())
                 .put("quotaUsed", space.getQuotaUsedBytes());
         space.getRefusalsList().forEach(json.putArray("refusals")::add);
+        boolean isShared = isShared(space);
         ArrayNode rows = json.putArray("usage");
         for (var group : groups(space)) {
             Usage usage = group.getValue();
             ObjectNode row = rows.addObject();
+            if (isShared) {
+                row.put("controlPlane", usage.getControlPlane());
+            }
             if (by != Grouping.NAMESPACE) {
                 row.put("resource", usage.getResource());
             }

@@ -84,7 +84,7 @@ final class UndeleteCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        ObjectFlags.Selector selector = objects.selector(member.takeStoreKeys(), output);
+        ObjectFlags.Selector selector = objects.selector(member.takeStoreKeys(), sources, output);
         sources.check(output);
         Point point = point();
         if (output.isJson() && !yes && !dryRun) {

@@ -29,8 +29,8 @@ final class SpaceCount implements ResponseBuffer {
     private static final int KEY_BYTES_SHOWN = 2_048;
     private static final int GROUP_CHARS_MAX = 2 << 20;
 
-    private record Group(String resource, String namespace) {
-        private static final Group REST = new Group("(other keys)", "");
+    private record Group(String controlPlane, String resource, String namespace) {
+        private static final Group REST = new Group("", "(other keys)", "");
     }
 
     private static final class Totals {
@@ -119,7 +119,7 @@ final class SpaceCount implements ResponseBuffer {
             KubernetesKey key = kubernetes.parse(key());
             // Do not cache the prefix of a key without an object name: its last segment is the resource.
             prefixLength = key.name().isEmpty() ? -1 : slash;
-            Group group = new Group(key.resource(), key.namespace());
+            Group group = new Group(key.controlPlane(), key.resource(), key.namespace());
             current = totals(group);
         }
         return current;
@@ -128,7 +128,7 @@ final class SpaceCount implements ResponseBuffer {
     private Totals totals(Group group) {
         boolean fits = (groups.size() < GROUPS_MAX && groupChars < GROUP_CHARS_MAX) || groups.containsKey(group);
         return groups.computeIfAbsent(fits ? group : Group.REST, added -> {
-            groupChars += added.resource.length() + added.namespace.length();
+            groupChars += added.controlPlane.length() + added.resource.length() + added.namespace.length();
             return new Totals();
         });
     }
@@ -175,10 +175,11 @@ final class SpaceCount implements ResponseBuffer {
         return ByteString.copyFrom(row.key, 0, row.keyLength);
     }
 
-    /** Returns the totals for each resource and namespace, largest first. */
+    /** Returns the totals for each control plane, resource and namespace, largest first. */
     List<Usage> usage() {
         return groups.entrySet().stream()
                 .map(entry -> Usage.newBuilder()
+                        .setControlPlane(entry.getKey().controlPlane)
                         .setResource(entry.getKey().resource)
                         .setNamespace(entry.getKey().namespace)
                         .setKeys(entry.getValue().keys)
@@ -204,6 +205,7 @@ final class SpaceCount implements ResponseBuffer {
                     KubernetesKey key = kubernetes.parse(object.key);
                     return ObjectUsage.newBuilder()
                             .setKey(object.key)
+                            .setControlPlane(key.controlPlane())
                             .setResource(key.resource())
                             .setNamespace(key.namespace())
                             .setName(key.name())

@@ -3,6 +3,7 @@ package io.garboard.console.space;
 import com.google.protobuf.ByteString;
 import io.garboard.console.KeyReader;
 import io.garboard.console.wire.Usage;
+import io.garboard.core.service.KubernetesKey;
 import io.garboard.core.service.KubernetesPrefixes;
 import io.garboard.core.service.Ranges;
 import io.garboard.etcd.wire.RangeResponse;
@@ -34,7 +35,7 @@ final class SpaceEstimate {
                     keys,
                     KeyReader.from(next).setRangeEnd(end).setLimit(SAMPLES).build());
             if (samples.rows() > 0) {
-                kinds.add(extrapolated(kubernetes.parse(next).resource(), samples, response.getCount()));
+                kinds.add(extrapolated(kubernetes.parse(next), samples, response.getCount()));
             }
             next = end.equals(KeyReader.ALL) ? ByteString.EMPTY : firstKey(keys, kubernetes, end);
         }
@@ -49,7 +50,7 @@ final class SpaceEstimate {
         return first.rows() == 0 ? ByteString.EMPTY : first.lastKey();
     }
 
-    private static Usage extrapolated(String resource, SpaceCount samples, long keys) {
+    private static Usage extrapolated(KubernetesKey first, SpaceCount samples, long keys) {
         long bytes = 0;
         long writes = 0;
         for (Usage sampled : samples.usage()) {
@@ -57,7 +58,8 @@ final class SpaceEstimate {
             writes += sampled.getWrites();
         }
         return Usage.newBuilder()
-                .setResource(resource)
+                .setControlPlane(first.controlPlane())
+                .setResource(first.resource())
                 .setKeys(keys)
                 .setBytes(bytes * keys / samples.rows())
                 .setWrites(writes * keys / samples.rows())

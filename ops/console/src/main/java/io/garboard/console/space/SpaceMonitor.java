@@ -172,7 +172,7 @@ public final class SpaceMonitor {
         SpaceResponse usage = SpaceResponse.newBuilder()
                 .setRevision(metrics.value(MemberMetric.CURRENT_REVISION))
                 .setEstimated(true)
-                .addAllUsage(SpaceEstimate.of(keys, kubernetes))
+                .addAllUsage(SpaceEstimate.of(keys, keys.withFound(kubernetes)))
                 .build();
         return new ScanResult(usage, began, 0);
     }
@@ -181,12 +181,13 @@ public final class SpaceMonitor {
     private ScanResult count(boolean throttled) throws IOException, InterruptedException {
         long began = clock.millis();
         long revision = metrics.value(MemberMetric.CURRENT_REVISION);
-        SpaceCount count = new SpaceCount(kubernetes);
+        KubernetesPrefixes planes = keys.withFound(kubernetes);
+        SpaceCount count = new SpaceCount(planes);
         ByteString next = ByteString.EMPTY;
         boolean more = true;
         while (more) {
             long startNanos = System.nanoTime();
-            SpaceCount page = new SpaceCount(kubernetes);
+            SpaceCount page = new SpaceCount(planes);
             RangeResponse response =
                     page.read(keys, KeyReader.from(next).setLimit(PAGE_ROWS).build());
             long all = count.rows() + response.getCount();

@@ -87,7 +87,7 @@ export function space(page, resource) {
   }
 
   return async () => {
-    const answer = await ask('/v3/console/space');
+    const answer = byControlPlane(await ask('/v3/console/space'));
     const all = answer.usage ?? [];
     const ofResource = (row) => !resource || row.resource === resource;
     usage = summed(all.filter(ofResource), part);
@@ -107,6 +107,24 @@ export function space(page, resource) {
     mostWritten.show((answer.most_written ?? []).filter(ofResource));
     renew(growth, ...growthOf(answer.history ?? []));
     return answer.estimated ? 1_000 : 30_000;
+  };
+}
+
+/** In a shared store, puts the control plane before each resource and namespace, so that no sum mixes tenants. */
+function byControlPlane(answer) {
+  if (new Set((answer.usage ?? []).map((row) => row.control_plane).filter(Boolean)).size < 2) {
+    return answer;
+  }
+  const named = (rows = []) =>
+    rows.map((row) => {
+      const within = (name = '') => (row.control_plane ? `${row.control_plane}/${name}` : name);
+      return { ...row, resource: within(row.resource), namespace: within(row.namespace) };
+    });
+  return {
+    ...answer,
+    usage: named(answer.usage),
+    largest: named(answer.largest),
+    most_written: named(answer.most_written),
   };
 }
 

@@ -11,7 +11,9 @@ import org.jspecify.annotations.Nullable;
  * @param time null if unknown
  * @param exact whether the time comes from the object itself, rather than from an estimate
  * @param manager the field manager; empty if unknown
- * @param details what changed, never with a Secret's values
+ * @param details remarks, such as the revision at which a deleted object was intact
+ * @param fields what changed, never with a Secret's values
+ * @param previous the value before an update or a deletion; empty if it is unknown, and as {@code value} is
  * @param value empty for a deletion, a Secret, or a value that is not a Kubernetes object
  */
 public record Change(
@@ -22,7 +24,19 @@ public record Change(
         boolean exact,
         String manager,
         List<String> details,
+        List<Difference> fields,
+        ByteString previous,
         ByteString value) {
+
+    static Change deletion(
+            ByteString key, long revision, @Nullable Instant time, List<String> details, ByteString previous) {
+        return new Change(key, revision, Type.DELETED, time, false, "", details, List.of(), previous, ByteString.EMPTY);
+    }
+
+    /** Whether a controller has only reported on the object, or updated its own records in it. */
+    public boolean isStatusOnly() {
+        return type == Type.UPDATED && !fields.isEmpty() && fields.stream().allMatch(Difference::isStatus);
+    }
 
     public enum Type {
         /** The oldest known version of a key whose creation is not in the available history. */

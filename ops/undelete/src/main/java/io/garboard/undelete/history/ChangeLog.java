@@ -110,7 +110,7 @@ public final class ChangeLog implements Segment.Listener {
         for (ByteString key : unconfirmed) {
             if (keys.remove(key) != null) {
                 List<String> details = List.of("at some revision after " + reached);
-                printer.change(new Change(key, start, Change.Type.DELETED, null, false, "", details, ByteString.EMPTY));
+                printer.change(Change.deletion(key, start, null, details, ByteString.EMPTY));
             }
         }
         unconfirmed.clear();
@@ -118,25 +118,23 @@ public final class ChangeLog implements Segment.Listener {
 
     private void deleted(ByteString key, Row row) throws IOException {
         Previous previous = keys.remove(key);
+        ByteString value = previous == null ? ByteString.EMPTY : spool.value(previous.version());
+        KubernetesObject head = KubernetesObject.headOf(value);
         List<String> details = List.of();
         if (previous != null && previous.intactAt() > 0) {
             details = List.of("intact at revision " + previous.intactAt());
-        } else if (previous != null
-                && row.revision() > start
-                && !KubernetesObject.headOf(spool.value(previous.version())).isTerminating()) {
+        } else if (previous != null && row.revision() > start && !head.isTerminating()) {
             details = List.of("intact at revision " + (row.revision() - 1));
         }
-        printer.change(new Change(
-                key, row.revision(), Change.Type.DELETED, estimate(row), false, "", details, ByteString.EMPTY));
+        printer.change(Change.deletion(key, row.revision(), estimate(row), details, shown(key, head, value)));
     }
 
     private void written(ByteString key, Row row) throws IOException {
         Previous previous = keys.get(key);
         boolean isUpdate = previous != null
                 && previous.version().createRevision() == row.kv().getCreateRevision();
-        KubernetesObject before = previous != null && isUpdate
-                ? KubernetesObject.of(spool.value(previous.version()))
-                : KubernetesObject.NONE;
+        ByteString old = previous != null && isUpdate ? spool.value(previous.version()) : ByteString.EMPTY;
+        KubernetesObject before = KubernetesObject.of(old);
         KubernetesObject after = KubernetesObject.of(row.kv().getValue());
         Change.Type type = row.kv().getCreateRevision() == row.revision() ? Change.Type.CREATED : Change.Type.EXISTING;
         long intactAt = 0;
@@ -149,19 +147,20 @@ public final class ChangeLog implements Segment.Listener {
         }
         keys.put(key, new Previous(values.add(row), intactAt));
         spool.checkRoomFor(keys.size());
-        printer.change(describe(key, row, type, before, after));
+        printer.change(describe(key, row, type, old, before, after));
     }
 
     private Change describe(
-            ByteString key, Row row, Change.Type type, KubernetesObject before, KubernetesObject after) {
-        boolean isSecret = after.text("kind").equals("Secret")
-                || selection.registry().parse(key).resource().equals("secrets");
-        List<String> details;
-        if (!after.isObject()) {
-            details = List.of(row.unreadable().isEmpty() ? row.kv().getValue().size() + " bytes" : row.unreadable());
-        } else {
-            details = before.isObject() ? Differences.of(before, after, !isSecret) : List.of();
-        }
+            ByteString key,
+            Row row,
+            Change.Type type,
+            ByteString old,
+            KubernetesObject before,
+            KubernetesObject after) {
+        boolean isComparable = before.isObject() && after.isObject();
+        List<String> details = after.isObject()
+                ? List.of()
+                : List.of(row.unreadable().isEmpty() ? row.kv().getValue().size() + " bytes" : row.unreadable());
         KubernetesObject manager = type == Change.Type.TERMINATING ? KubernetesObject.NONE : manager(before, after);
         Optional<Instant> own = type == Change.Type.TERMINATING
                 ? after.time("metadata", "deletionTimestamp")
@@ -170,7 +169,6 @@ public final class ChangeLog implements Segment.Listener {
         Instant estimate = estimate(row);
         // Ignores the object's own time if it is too old, as after an undelete or the mere removal of a field.
         Optional<Instant> exact = own.filter(time -> estimate == null || time.isAfter(estimate.minus(CLOCK_AGE_MAX)));
-        ByteString value = after.isObject() && !isSecret ? row.kv().getValue() : ByteString.EMPTY;
         return new Change(
                 key,
                 row.revision(),
@@ -179,7 +177,20 @@ public final class ChangeLog implements Segment.Listener {
                 exact.isPresent(),
                 exact.isPresent() ? manager.text("manager") : "",
                 details,
-                value);
+                isComparable
+                        ? Differences.of(before, after, !isSecret(key, before) && !isSecret(key, after))
+                        : List.of(),
+                isComparable ? shown(key, before, old) : ByteString.EMPTY,
+                shown(key, after, row.kv().getValue()));
+    }
+
+    private boolean isSecret(ByteString key, KubernetesObject object) {
+        return object.text("kind").equals("Secret")
+                || selection.registry().parse(key).resource().equals("secrets");
+    }
+
+    private ByteString shown(ByteString key, KubernetesObject object, ByteString value) {
+        return object.isObject() && !isSecret(key, object) ? value : ByteString.EMPTY;
     }
 
     /** The newest of the {@code managedFields} entries that changed. */

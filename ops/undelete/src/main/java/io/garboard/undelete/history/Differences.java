@@ -9,27 +9,22 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
+/** Compares two versions of an object, field by field. */
 final class Differences {
-    private static final int SHOWN_MAX = 6;
-    private static final int VALUE_CHARS_MAX = 60;
     private static final Set<String> BOOKKEEPING =
             Set.of("metadata.generation", "metadata.managedFields", "metadata.resourceVersion");
 
     private final boolean showValues;
-    private final List<String> shown = new ArrayList<>();
-    private int count;
+    private final List<Difference> found = new ArrayList<>();
 
     private Differences(boolean showValues) {
         this.showValues = showValues;
     }
 
-    static List<String> of(KubernetesObject before, KubernetesObject after, boolean showValues) {
+    static List<Difference> of(KubernetesObject before, KubernetesObject after, boolean showValues) {
         Differences differences = new Differences(showValues);
         differences.compare("", before.fields(), after.fields());
-        if (differences.count > SHOWN_MAX) {
-            differences.shown.add((differences.count - SHOWN_MAX) + " more");
-        }
-        return differences.shown;
+        return differences.found;
     }
 
     private void compare(String path, @Nullable Object before, @Nullable Object after) {
@@ -37,30 +32,44 @@ final class Differences {
             return;
         }
         if (Objects.requireNonNullElse(before, Map.of()) instanceof Map<?, ?> old
-                && Objects.requireNonNullElse(after, Map.of()) instanceof Map<?, ?> now) {
+                && Objects.requireNonNullElse(after, Map.of()) instanceof Map<?, ?> now
+                && !old.equals(now)) {
             Stream.concat(old.keySet().stream(), now.keySet().stream())
                     .map(String::valueOf)
                     .distinct()
                     .sorted()
                     .forEach(name -> compare(path.isEmpty() ? name : path + "." + name, old.get(name), now.get(name)));
-        } else if (before instanceof List<?> old && after instanceof List<?> now && old.size() == now.size()) {
-            for (int i = 0; i < old.size(); i++) {
-                compare(path + "[" + i + "]", old.get(i), now.get(i));
-            }
-        } else if (++count <= SHOWN_MAX) {
-            boolean hasValues = showValues && isShort(before) && isShort(after);
-            shown.add(
-                    hasValues
-                            ? path + ": " + Objects.toString(before, "unset") + " -> "
-                                    + Objects.toString(after, "unset")
-                            : path);
+        } else if (Objects.requireNonNullElse(before, List.of()) instanceof List<?> old
+                && Objects.requireNonNullElse(after, List.of()) instanceof List<?> now
+                && !old.equals(now)) {
+            compareItems(path, old, now);
+        } else {
+            add(path, before, after);
         }
     }
 
-    private static boolean isShort(@Nullable Object value) {
-        return value == null
-                || value instanceof Number
-                || value instanceof Boolean
-                || (value instanceof String text && text.length() <= VALUE_CHARS_MAX);
+    /** Skips the items that both lists end with, so that an insertion does not look like a change of those after it. */
+    private void compareItems(String path, List<?> old, List<?> now) {
+        int oldEnd = old.size();
+        int nowEnd = now.size();
+        while (oldEnd > 0 && nowEnd > 0 && Objects.equals(old.get(oldEnd - 1), now.get(nowEnd - 1))) {
+            oldEnd--;
+            nowEnd--;
+        }
+        for (int i = 0; i < Math.max(oldEnd, nowEnd); i++) {
+            String item = path + "[" + i + "]";
+            if (i < oldEnd && i < nowEnd) {
+                compare(item, old.get(i), now.get(i));
+            } else {
+                add(item, i < oldEnd ? old.get(i) : null, i < nowEnd ? now.get(i) : null);
+            }
+        }
+    }
+
+    private void add(String path, @Nullable Object before, @Nullable Object after) {
+        Difference.Type type = before == null
+                ? Difference.Type.ADDED
+                : after == null ? Difference.Type.REMOVED : Difference.Type.CHANGED;
+        found.add(showValues ? new Difference(path, type, before, after) : new Difference(path, type, null, null));
     }
 }

@@ -94,9 +94,7 @@ public record Resource(
 
     private static Resource builtIn(String group, String scope, String kindAndAliases) {
         List<String> names = Splitter.on(',').splitToList(kindAndAliases);
-        String singular = names.get(0).toLowerCase(Locale.ROOT);
-        String plural =
-                singular.replaceFirst("y$", "ie").replaceFirst("ss$", "sse").replaceFirst("s?$", "s");
+        String plural = pluralOf(names.get(0));
         return new Resource(
                 plural,
                 group.equals("core") ? "" : group,
@@ -104,6 +102,14 @@ public record Resource(
                 scope.equals("namespaced"),
                 DIRECTORIES.getOrDefault(plural, plural),
                 names.subList(1, names.size()));
+    }
+
+    /** Returns the plural of a built-in kind, and a plural as it is. */
+    static String pluralOf(String kind) {
+        return kind.toLowerCase(Locale.ROOT)
+                .replaceFirst("y$", "ie")
+                .replaceFirst("ss$", "sse")
+                .replaceFirst("s?$", "s");
     }
 
     /** Whether the resource of a {@link KubernetesKey} needs a CustomResourceDefinition. */

@@ -3,20 +3,25 @@ package io.garboard.undelete.names;
 import com.google.common.base.Splitter;
 import com.google.protobuf.ByteString;
 import io.garboard.core.error.EtcdError;
+import io.garboard.etcd.mvcc.KeyValue;
 import io.garboard.kubernetes.KubernetesObject;
 import io.garboard.undelete.cluster.KeyRange;
 import io.garboard.undelete.cluster.LiveCluster;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Looks up resources among the built-in ones and the live cluster's CRDs. Confined to one thread. */
+/** Looks up resources among the built-in ones, the live cluster's CRDs and its stored objects. Confined to one thread. */
 public final class Resources {
     private final Registry registry;
     private final LiveCluster cluster;
+    private final Map<String, @Nullable KeyValue> examples = new HashMap<>();
     private @Nullable List<Resource> custom;
 
     public Resources(Registry registry, LiveCluster cluster) {
@@ -70,23 +75,79 @@ public final class Resources {
         int dot = name.indexOf('.');
         String plural = dot < 0 ? name : name.substring(0, dot);
         String group = dot < 0 ? "" : name.substring(dot + 1);
-        if (group.contains(".")) {
+        Resource stored = stored(Resource.pluralOf(plural), group);
+        if (stored != null) {
+            return stored;
+        } else if (!group.isEmpty() && isBuiltIn(group) && example(registry.directory(group, plural)) == null) {
+            return new Resource(plural, group, "", hasNamespace, plural, List.of());
+        } else if (group.contains(".")) {
             return new Resource(plural, group, "", hasNamespace, group + "/" + plural, List.of());
-        }
-        if (cluster.firstKey(registry.directory(plural), 0) != null) {
+        } else if (cluster.firstKey(registry.directory(plural), 0) != null) {
             return new Resource(plural, group, "", hasNamespace, plural, List.of());
         }
         throw new IOException("unknown resource '" + name + "' below " + KeyText.of(registry.key())
                 + ": check --etcd-prefix, or give PLURAL.GROUP if its definition was deleted");
     }
 
+    private static boolean isBuiltIn(String group) {
+        return Resource.BUILT_IN.stream().anyMatch(known -> known.group().equals(group));
+    }
+
+    /**
+     * Learns a resource that kube-apiserver stores under its plural from one of its objects, which may be deleted.
+     *
+     * @param group empty for any
+     */
+    private @Nullable Resource stored(String plural, String group) throws IOException {
+        KeyValue row = examples.containsKey(plural) ? examples.get(plural) : example(registry.directory(plural));
+        examples.put(plural, row);
+        if (row == null) {
+            return null;
+        }
+        KubernetesObject object = KubernetesObject.headOf(row.getValue());
+        boolean namespaced = !registry.parse(row.getKey()).namespace().isEmpty();
+        return group.isEmpty() || group.equals(groupOf(object))
+                ? new Resource(plural, groupOf(object), object.text("kind"), namespaced, plural, List.of())
+                : null;
+    }
+
+    /** Returns any version in the range that the cluster still has, or null. */
+    private @Nullable KeyValue example(KeyRange range) throws IOException {
+        List<KeyValue> found = new ArrayList<>();
+        LiveCluster.Visitor first = row -> row.getValue().isEmpty() || !found.add(row);
+        try {
+            cluster.forEach(range, 0, first);
+            if (found.isEmpty()) {
+                long last = cluster.header(range.start()).getRevision();
+                long oldest = cluster.oldestRevision(range.start(), last);
+                cluster.forEach(range, oldest, first);
+                if (found.isEmpty()) {
+                    cluster.replay(range, oldest, last, first);
+                }
+            }
+        } catch (IOException e) {
+            if (!LiveCluster.is(EtcdError.PERMISSION_DENIED, e) && !LiveCluster.is(EtcdError.COMPACTED, e)) {
+                throw e;
+            }
+        }
+        return found.isEmpty() ? null : found.get(0);
+    }
+
+    private static String groupOf(KubernetesObject object) {
+        return object.text("apiVersion").replaceFirst("/?[^/]*$", "");
+    }
+
     /** The key of an owner reference's object; null if its kind is unknown. */
     public @Nullable ByteString ownerKey(KubernetesObject reference, String namespace) throws IOException {
-        String group = reference.text("apiVersion").replaceFirst("/?[^/]*$", "");
-        return find(resource ->
-                        resource.group().equals(group) && resource.kind().equals(reference.text("kind")))
-                .stream()
-                .findFirst()
+        String group = groupOf(reference);
+        String kind = reference.text("kind");
+        List<Resource> found = find(
+                resource -> resource.group().equals(group) && resource.kind().equals(kind));
+        // Only Kubernetes' own groups have resources without a definition.
+        boolean mayBeNew = found.isEmpty() && !kind.isEmpty() && (isBuiltIn(group) || group.endsWith(".k8s.io"));
+        return (mayBeNew
+                        ? Optional.ofNullable(stored(Resource.pluralOf(kind), group))
+                        : found.stream().findFirst())
                 .map(resource -> resource.namespaced()
                         ? registry.key(resource.directory(), namespace, reference.text("name"))
                         : registry.key(resource.directory(), reference.text("name")))

@@ -17,15 +17,38 @@ class DifferencesTest {
     }
 
     @Test
-    void namesFieldsWithShortValues() {
+    void namesFieldsWithTheirValues() {
         assertThat(Differences.of(BEFORE, AFTER, true))
+                .extracting(field -> field.path() + " " + field.type() + " " + field.before() + " " + field.after())
                 .containsExactly(
-                        "spec.args", "spec.gone.x: true -> unset", "spec.ports[0].n: 1 -> 2", "spec.replicas: 2 -> 3");
+                        "spec.args[1] ADDED null b",
+                        "spec.gone.x REMOVED true null",
+                        "spec.ports[0].n CHANGED 1 2",
+                        "spec.replicas CHANGED 2 3");
+    }
+
+    @Test
+    void anItemInTheMiddleIsOneAdditionOrRemoval() {
+        KubernetesObject two = object("}, 'args':['a','c']");
+        KubernetesObject three = object("}, 'args':['a','b','c']");
+
+        assertThat(Differences.of(two, three, true))
+                .containsExactly(new Difference("args[1]", Difference.Type.ADDED, null, "b"));
+        assertThat(Differences.of(three, two, true))
+                .containsExactly(new Difference("args[1]", Difference.Type.REMOVED, "b", null));
+    }
+
+    @Test
+    void anEmptyMapIsAValueToo() {
+        assertThat(Differences.of(object("}"), object("}, 'emptyDir':{}"), true))
+                .extracting(Difference::path)
+                .containsExactly("emptyDir");
     }
 
     @Test
     void namesOnlyFieldsOfASecret() {
         assertThat(Differences.of(BEFORE, AFTER, false))
-                .containsExactly("spec.args", "spec.gone.x", "spec.ports[0].n", "spec.replicas");
+                .hasSize(4)
+                .allMatch(field -> field.before() == null && field.after() == null);
     }
 }

@@ -257,6 +257,43 @@ class UndeleteTest {
                 .contains("intact at revision 4");
     }
 
+    @Test
+    void theCommandsFindTheControlPlaneAndANewKindAndFoldTheStatus() throws Exception {
+        try (ServerProcess store = ServerProcess.launch(ServerKind.firstUnderTest());
+                EtcdClient client = store.connect()) {
+            List<String> flags = List.of("--endpoints=" + store.endpoint());
+            String gadget =
+                    "{'apiVersion':'new.k8s.io/v1','kind':'Gadget','metadata':{'name':'g'},'spec':{'size':%d},'status':{'n':%d}}"
+                            .replace('\'', '"');
+            put(client, "/a/namespaces/shop", object("Namespace", ""));
+            put(client, "/a/gadgets/g", gadget.formatted(1, 1));
+            put(client, "/a/gadgets/g", gadget.formatted(1, 2));
+            put(client, "/a/gadgets/g", gadget.formatted(2, 2));
+            new Etcdctl(store.endpoint()).insist("del", "/a/gadgets/g");
+
+            assertThat(run(0, flags, "history", "gadget/g", "--diff"))
+                    .contains("spec.size: 1 -> 2", "-  size: 1\n+  size: 2", "1 left out", "deleted")
+                    .doesNotContain("status.n");
+            assertThat(run(0, flags, "history", "gadgets.new.k8s.io", "--all")).contains("status.n: 1 -> 2");
+            assertThat(run(0, flags, "undelete", "gadgets/g", "--yes")).contains("1 created");
+
+            put(client, "/b/namespaces/shop", object("Namespace", ""));
+            assertThat(run(1, flags, "history", "-n", "shop")).contains("/a, /b", "--etcd-prefix");
+            assertThat(run(0, flags, "space"))
+                    .containsPattern("/a +namespaces +1 ")
+                    .containsPattern("/b +namespaces +1 ");
+
+            String timed =
+                    "{'kind':'ConfigMap','metadata':{'managedFields':[{'manager':'m','time':'%s'}]},'data':{'v':'%<s'}}"
+                            .replace('\'', '"');
+            put(client, "/b/configmaps/shop/c", timed.formatted("2020-01-01T00:00:00Z"));
+            put(client, "/b/configmaps/shop/c", timed.formatted("2020-01-03T00:00:00Z"));
+            assertThat(run(0, flags, "history", "--key=/b/configmaps/shop/c", "--to=2020-01-02T00:00:00Z"))
+                    .contains("2020-01-01", "audit log")
+                    .doesNotContain("2020-01-03");
+        }
+    }
+
     /** Each dot stands for Enter. The last row is what yes(1) types, which must not keep the command running. */
     @Test
     void oneWrongAnswerDoesNotDiscardTheOldVersions() throws Exception {
