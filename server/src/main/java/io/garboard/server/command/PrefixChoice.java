@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.service.ControlPlanes;
 import io.garboard.core.service.KubernetesPrefixes;
+import io.garboard.undelete.cluster.KeyRange;
 import io.garboard.undelete.cluster.LiveCluster;
 import java.io.IOException;
 import java.util.List;
@@ -26,7 +27,7 @@ record PrefixChoice(ControlPlanes.Keys<RuntimeException> keys, Consumer<String> 
         List<String> others = ControlPlanes.find(this::readable, LISTED_MAX).stream()
                 .filter(prefix -> !prefix.equals(DEFAULT))
                 .toList();
-        if (ControlPlanes.exists(this::readable, DEFAULT)) {
+        if (hasDefault(others)) {
             if (!others.isEmpty()) {
                 notes.accept("looking under " + DEFAULT + ". The store also has " + list(others)
                         + ": choose one with --etcd-prefix");
@@ -41,6 +42,14 @@ record PrefixChoice(ControlPlanes.Keys<RuntimeException> keys, Consumer<String> 
                         ? "looking under " + DEFAULT + ". If the API server has another --etcd-prefix, give that"
                         : "looking under " + others.get(0) + ", the store's only control plane");
         return others.isEmpty() ? DEFAULT : others.get(0);
+    }
+
+    /** Any key of its own counts, since a printed command without {@code --etcd-prefix} means the default. */
+    private boolean hasDefault(List<String> others) throws IOException {
+        KeyRange all = KeyRange.prefix(ByteString.copyFromUtf8(DEFAULT + "/"));
+        return others.stream().anyMatch(prefix -> prefix.startsWith(DEFAULT + "/"))
+                ? ControlPlanes.exists(this::readable, DEFAULT)
+                : readable(all.start(), all.end()) != null;
     }
 
     private static String list(List<String> prefixes) {

@@ -283,6 +283,9 @@ class UndeleteTest {
                     .containsPattern("/a +namespaces +1 ")
                     .containsPattern("/b +namespaces +1 ");
 
+            put(client, "/registry/configmaps/shop/c", object("ConfigMap", ""));
+            assertThat(run(0, flags, "history", "configmaps")).contains("looking under /registry", "/a, /b", "shop/c");
+
             String timed =
                     "{'kind':'ConfigMap','metadata':{'managedFields':[{'manager':'m','time':'%s'}]},'data':{'v':'%<s'}}"
                             .replace('\'', '"');
