@@ -36,7 +36,7 @@ function card(action, confirm, refresh) {
   const label = field && html('label', {}, action.members ? 'Member ' : 'Revision ', field);
   const node = html(
     'form',
-    { submit: act, input: tell },
+    { submit: act, input: edit },
     html('h2', {}, action.title),
     text,
     ...(label ? [label] : []),
@@ -47,6 +47,12 @@ function card(action, confirm, refresh) {
   let members = [];
   let off = false;
   let underWay = false;
+  let edited = false;
+
+  function edit() {
+    edited = true;
+    tell();
+  }
 
   function tell() {
     text.textContent = off || (label?.hidden ? action.none(members) : action.effect(field?.value, members));
@@ -67,7 +73,7 @@ function card(action, confirm, refresh) {
         ),
       );
       label.hidden = command.hidden = button.hidden = !choices.length;
-    } else if (field && !field.value) {
+    } else if (field && !edited) {
       field.value = members.find((member) => member.here)?.revision ?? '';
     }
     tell();
@@ -75,6 +81,9 @@ function card(action, confirm, refresh) {
 
   async function act(event) {
     event.preventDefault();
+    if (action.revision && !edited) {
+      await refresh().catch(() => {}); // the action itself reports a member that is down
+    }
     const value = field?.value;
     if (underWay || !(await confirm(action.effect(value, members), action.command(value)))) {
       return;
@@ -85,6 +94,7 @@ function card(action, confirm, refresh) {
       const answer = await ask(action.path, action.body?.(value), PATIENCE_MILLIS);
       const told = typeof answer === 'string' ? answer : answer.value;
       outcome.textContent = told ? `Done: ${told}` : 'Done.';
+      edited = false;
       refresh().catch(() => {}); // the action has succeeded even if the refresh fails
     } catch (error) {
       outcome.textContent = `Failed: ${error.message}`;

@@ -4,6 +4,8 @@
 const NOT_PERMITTED = /etcdserver: (user name is empty|invalid auth token|permission denied)/;
 const SIGN_IN = '/v3/auth/authenticate';
 
+export const RETRY_MILLIS = 5_000;
+
 let token = '';
 
 /** The user must sign in, or lacks permission. Callers need not report it: main.js handles the "refused" event. */

@@ -64,8 +64,8 @@ export const COMMANDS = [
   },
   {
     title: 'Remove a member',
-    members: (members) => members,
-    none: () => 'There is no member.',
+    members: (members) => members.filter((member) => members.some((other) => other !== member && other.role !== 'LEARNER')),
+    none: () => 'The only member cannot be removed.',
     command: (id) => `etcdctl member remove ${id}`,
     effect: (id, members) =>
       `${named(id, members)} is removed permanently. To rejoin, it has to be added as a new member, ` +

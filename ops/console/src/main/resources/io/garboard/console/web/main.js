@@ -1,5 +1,5 @@
 // Opens the view that the URL names, and refreshes it while the page is visible.
-import { Refused, signIn } from './api.js';
+import { RETRY_MILLIS, Refused, signIn } from './api.js';
 import { html, renew } from './dom.js';
 import { time } from './format.js';
 import { actions } from './actions.js';
@@ -12,7 +12,7 @@ import { space } from './space.js';
 // A view takes a section element and the rest of the URL fragment, and returns a function that fetches and renders its data.
 // That function resolves to the milliseconds until the next refresh, or to undefined for no refresh.
 const views = { cluster, space, activity, changes, object, actions };
-const RETRY_MILLIS = 5_000;
+const SLOW_MILLIS = 5_000;
 
 const [clock, updated, pause, trouble, place, form, refusal] = [
   'clock',
@@ -49,6 +49,8 @@ async function update(view, before) {
   clearTimeout(timer);
   let wait = RETRY_MILLIS;
   let message = '';
+  const stale = () => (answered ? ` Showing data from ${time(answered)}.` : '');
+  const slow = setTimeout(() => view === current && renew(trouble, `This member is slow to answer.${stale()}`), SLOW_MILLIS);
   try {
     wait = await view.refresh();
   } catch (error) {
@@ -56,6 +58,8 @@ async function update(view, before) {
       return;
     }
     message = error.message;
+  } finally {
+    clearTimeout(slow);
   }
   if (view !== current) {
     return;
@@ -69,7 +73,7 @@ async function update(view, before) {
   }
   place.setAttribute('aria-busy', message !== '');
   if (message) {
-    renew(trouble, message + (answered ? ` Showing data from ${time(answered)}.` : ''));
+    renew(trouble, message + stale());
   } else {
     answered = Date.now();
     renew(trouble);

@@ -1,5 +1,5 @@
 // One object: each version that is still kept, and what changed from the one before.
-import { Refused, ask } from './api.js';
+import { RETRY_MILLIS, Refused, ask } from './api.js';
 import { diff } from './diff.js';
 import { html } from './dom.js';
 import { bytes, plural } from './format.js';
@@ -44,16 +44,24 @@ export function object(page, key) {
         throw error;
       }
       found.replaceChildren(html('p', { role: 'alert' }, error.message)); // below the field, to try another key
+      return RETRY_MILLIS;
     }
   };
 }
 
 function shown(key, { resource, namespace, name, secret, versions = [] }) {
   const prefix = prefixFlag(key, resource, namespace, name);
+  const hasContents = /^(namespaces|customresourcedefinitions\.apiextensions\.k8s\.io)$/.test(resource) && name && !namespace;
+  const withContents = (text) => {
+    const controlPlane = quoted(controlPlaneOf(key, resource, namespace, name));
+    return html('p', {}, text, html('code', {}, `garboard undelete ${quoted(`${resource}/${name}`)} --etcd-prefix=${controlPlane}`));
+  };
   if (!versions.length) {
     return [
       html('p', {}, 'Object not found. Enter its full key, as in /registry/pods/default/web-0.'),
-      html('p', {}, 'If it was deleted, this brings that one key back: ', html('code', {}, `garboard undelete --key=${quoted(key)}${prefix}`)),
+      hasContents
+        ? withContents('If it was deleted, this brings it back with its objects: ')
+        : html('p', {}, 'If it was deleted, this brings that one key back: ', html('code', {}, `garboard undelete --key=${quoted(key)}${prefix}`)),
     ];
   }
   const path = [resource, namespace, name].filter(Boolean).join('/');
@@ -65,7 +73,7 @@ function shown(key, { resource, namespace, name, secret, versions = [] }) {
     html(
       'p',
       {},
-      'To bring this version back: ',
+      `To bring this version back${hasContents ? ', without its objects' : ''}: `,
       html('code', {}, `garboard undelete ${target} --to-revision ${revision} --overwrite`),
     );
   const deletions = Number(versions[0].version ?? 0) ? 0 : 1;
@@ -81,6 +89,7 @@ function shown(key, { resource, namespace, name, secret, versions = [] }) {
     ),
     ...(secret ? [html('p', {}, html('strong', {}, 'This is a secret: its values are never shown.'))] : []),
     ...versions.slice(0, deletions).map((deletion) => html('p', { class: 'version' }, heading(deletion))),
+    ...(deletions && hasContents ? [withContents('To bring it back with its objects: ')] : []),
     ...kept.flatMap((version, i) =>
       secret || !version.yaml
         ? [html('p', { class: 'version' }, heading(version)), restoring(version)]
@@ -90,12 +99,16 @@ function shown(key, { resource, namespace, name, secret, versions = [] }) {
 }
 
 // Without its prefix, a control plane below /registry would be taken for that one.
-function prefixFlag(key, resource = '', namespace = '', name = '') {
+function prefixFlag(...object) {
+  const controlPlane = controlPlaneOf(...object);
+  return controlPlane.startsWith('/registry/') ? ` --etcd-prefix=${quoted(controlPlane)}` : '';
+}
+
+function controlPlaneOf(key, resource = '', namespace = '', name = '') {
   // A custom resource is stored below its group, and Services and Endpoints below services.
   const directories = /[./]|^(services|endpoints)$/.test(resource) ? 2 : 1;
   const segments = directories + (namespace ? 1 : 0) + name.split('/').length;
-  const controlPlane = key.split('/').slice(0, -segments).join('/');
-  return controlPlane.startsWith('/registry/') ? ` --etcd-prefix=${quoted(controlPlane)}` : '';
+  return key.split('/').slice(0, -segments).join('/');
 }
 
 // Shell quoting, so that a crafted key cannot inject a command.

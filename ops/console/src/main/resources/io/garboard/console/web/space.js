@@ -91,13 +91,15 @@ export function space(page, resource) {
     const all = answer.usage ?? [];
     const ofResource = (row) => !resource || row.resource === resource;
     usage = summed(all.filter(ofResource), part);
+    const counting = Boolean(answer.estimated || answer.counted_percent);
     renew(
       counted,
       answer.estimated
         ? 'Bytes and writes are estimates from samples. They are being counted exactly.'
-        : `Counted ${duration(Number(answer.age_millis ?? 0))} ago, at revision ${answer.revision}.`,
+        : `Counted ${duration(Number(answer.age_millis ?? 0))} ago, at revision ${answer.revision}.` +
+            (counting ? ' Counting again.' : ''),
     );
-    progress.hidden = !answer.estimated;
+    progress.hidden = !counting;
     progress.value = answer.counted_percent ?? 0;
     renew(totals, ...facts(answer, summed(all, 'resource')));
     draw();
@@ -106,7 +108,7 @@ export function space(page, resource) {
     largest.show((answer.largest ?? []).filter(ofResource));
     mostWritten.show((answer.most_written ?? []).filter(ofResource));
     renew(growth, ...growthOf(answer.history ?? []));
-    return answer.estimated ? 1_000 : 30_000;
+    return counting ? 1_000 : 30_000;
   };
 }
 
@@ -148,6 +150,10 @@ function facts(answer, resources) {
   );
   const counted = Number(answer.quota_used_bytes ?? 0);
   const objects = resources.reduce((sum, row) => sum + row.bytes, 0);
+  const shares = [
+    ['Current objects', bytes(objects), 'shown below'],
+    ['History and indexes', bytes(Math.max(0, inUse - objects)), 'compaction frees history'],
+  ];
   return [
     [
       'In use',
@@ -155,8 +161,8 @@ function facts(answer, resources) {
       quota > 0 ? `${percent(counted / quota)} of the quota of ${bytes(quota)}` : 'there is no quota',
     ],
     ...(answer.refusals ?? []).map((refusal) => ['Refused', '', `The ${refusal}`]),
-    ['Current objects', bytes(objects), 'shown below'],
-    ['History and indexes', bytes(Math.max(0, inUse - objects)), 'compaction frees history'],
+    // An outdated count does not add up with the current size.
+    ...(answer.counted_percent && !answer.estimated ? [] : shares),
     ['Free space in the file', bytes(Math.max(0, onDisk - inUse)), 'reused, or released by defragmentation'],
   ].map(([name, value, remark]) =>
     html('div', {}, html('dt', {}, name), html('dd', {}, html('strong', {}, value), ` ${remark}`)),

@@ -92,13 +92,22 @@ final class Browser implements AutoCloseable {
         driver.findElement(By.linkText(link)).click();
     }
 
-    /** Presses an action's button, confirms, and returns what its card says when it is over. */
-    String perform(String title) {
+    /** Presses an action's button, and confirms. */
+    void confirm(String title) {
         await("main", title);
-        By button = By.xpath("//button[text()='" + title + "…']");
-        driver.findElement(button).click();
+        driver.findElement(buttonOf(title)).click();
         await("dialog", title);
         driver.findElement(By.cssSelector("dialog button.go")).click();
+    }
+
+    private static By buttonOf(String title) {
+        return By.xpath("//button[text()='" + title + "…']");
+    }
+
+    /** Confirms an action, and returns what its card says when it is over. */
+    String perform(String title) {
+        confirm(title);
+        By button = buttonOf(title);
         String[] card = {""};
         Await.until(PATIENCE, () -> card[0], () -> {
             card[0] = driver.findElement(button).findElement(By.xpath("..")).getText();

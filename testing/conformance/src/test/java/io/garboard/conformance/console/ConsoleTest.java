@@ -4,10 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
 import com.google.protobuf.ByteString;
+import io.garboard.conformance.harness.Await;
 import io.garboard.conformance.harness.ClusterProcesses;
 import io.garboard.conformance.harness.EtcdClient;
+import io.garboard.conformance.harness.Etcdctl;
 import io.garboard.conformance.harness.Release;
 import io.garboard.conformance.harness.ServerKind;
+import io.garboard.conformance.harness.ServerMetrics;
 import io.garboard.conformance.harness.ServerProcess;
 import io.garboard.conformance.harness.Tool;
 import io.garboard.etcd.auth.Permission;
@@ -21,7 +24,9 @@ import io.garboard.etcd.rpc.DeleteRangeRequest;
 import io.garboard.etcd.rpc.PutRequest;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.Callable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -150,6 +155,58 @@ final class ConsoleTest {
             // Counting begins with the page's first request, and it shows only the last seconds.
             browser.await("#view", "pods", () -> put(client, "/registry/pods/busy/web-1", "y"));
         }
+    }
+
+    @Test
+    void spaceFindsTheTenantsAndKeepsThemApart() throws Exception {
+        try (ServerProcess server = launch();
+                EtcdClient client = server.connect();
+                Browser browser = browser(TOKEN)) {
+            for (String tenant : List.of("/a", "/b")) {
+                put(client, tenant + "/namespaces/shop", "x");
+                put(client, tenant + "/configmaps/shop/of" + tenant.substring(1), "x");
+            }
+            browser.open("space");
+            assertThat(browser.await("#view", "/a/configmaps")).contains("/b/configmaps", "/a/shop", "/b/shop");
+            browser.click("/b/configmaps");
+            assertThat(browser.await("#view", "Space taken by /b/configmaps"))
+                    .contains("/b/shop", "ofb")
+                    .doesNotContain("ofa");
+        }
+    }
+
+    @Test
+    void thePagesFollowAMemberThatChangesFreezesAndRestarts() throws Exception {
+        try (ServerProcess server = launch();
+                Browser browser = browser(TOKEN)) {
+            Etcdctl etcdctl = new Etcdctl(server.endpoint());
+            browser.open("actions");
+            assertThat(browser.await("#view", "The only member cannot be removed"))
+                    .doesNotContain("Remove a member…");
+            for (int revision = 2; revision <= 3; revision++) {
+                etcdctl.insist("put", "/registry/namespaces/shop", "x");
+                browser.confirm("Compact");
+                Await.until(Duration.ofMinutes(1), server::logTail, isCompactedAt(server, revision));
+                browser.await("#view", "Done");
+            }
+
+            browser.open("cluster");
+            browser.await("#view", "leader");
+            server.pause();
+            browser.await("#trouble", "slow to answer");
+            server.unpause();
+
+            etcdctl.insist("del", "/registry/namespaces/shop");
+            server.stop();
+            browser.open("object//registry/namespaces/shop");
+            browser.await("#view", "unreachable");
+            server.start();
+            browser.await("#view", "with its objects: garboard undelete 'namespaces/shop' --etcd-prefix='/registry'");
+        }
+    }
+
+    private static Callable<Boolean> isCompactedAt(ServerProcess server, long revision) {
+        return () -> new ServerMetrics(server).value("etcd_debugging_mvcc_compact_revision") == revision;
     }
 
     /** Without its prefix, the command would overwrite the object of that name under /registry. */
