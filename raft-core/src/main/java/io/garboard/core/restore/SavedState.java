@@ -21,14 +21,19 @@ import io.garboard.core.storage.Tables;
 import io.garboard.core.wal.BulkFile;
 import io.garboard.etcd.rpc.AlarmMember;
 import io.garboard.etcd.rpc.AlarmType;
+import io.garboard.spi.files.DurableFiles;
 import io.garboard.spi.storage.StateMachineStorage;
 import io.garboard.spi.storage.StorageException;
 import io.garboard.spi.storage.Table;
 import java.io.Closeable;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -36,6 +41,7 @@ import java.security.MessageDigest;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -73,6 +79,7 @@ public final class SavedState implements Closeable {
     private final Path path;
     private final BoltFile database;
     private @Nullable FileChannel scratch;
+    private @Nullable ScratchDirectory unpacked;
 
     SavedState(Path path, BoltFile database) {
         this.path = path;
@@ -104,17 +111,20 @@ public final class SavedState implements Closeable {
             return new SavedState(path, BoltFile.open(StoppedEtcd.database(path)));
         }
         ChangeFiles.refuseByName(path);
-        Path content = SnapshotArchive.unpacked(path, tempDir);
+        ScratchDirectory unpacked = SnapshotArchive.isPacked(path) ? ScratchDirectory.create(tempDir) : null;
         SavedState state;
         try {
+            Path content = unpacked == null ? path : SnapshotArchive.unpack(path, unpacked.path());
             if (verifiesAtSize.test(Files.size(content))) {
                 checkDigest(path, content);
             }
             state = new SavedState(path, BoltFile.open(path, BoltSource.open(content)));
-        } finally {
-            if (!content.equals(path)) {
-                Files.delete(content);
+            state.unpacked = unpacked;
+        } catch (IOException | RuntimeException e) {
+            if (unpacked != null) {
+                unpacked.close();
             }
+            throw e;
         }
         try {
             ChangeFiles.refuse(state, path);
@@ -141,6 +151,12 @@ public final class SavedState implements Closeable {
             state.close();
             throw e;
         }
+    }
+
+    /** Returns the size of the database that the stream begins with, from its first page. */
+    public static long sizeBytes(InputStream database) throws IOException {
+        return SnapshotArchive.databaseBytes(database.readNBytes(PAGE_MULTIPLE))
+                .orElseThrow(() -> new IOException("it is not an etcd snapshot"));
     }
 
     private static void checkDigest(Path path, Path content) throws IOException {
@@ -325,35 +341,56 @@ public final class SavedState implements Closeable {
 
     /**
      * Copies this state to a new snapshot file, rewriting the rows of the {@code key} table. Omits the encryption
-     * state, the cluster version and the alarms. The file is complete and fsynced on return.
+     * state, the cluster version and the alarms. The file gets its name only once it is complete and fsynced.
      *
      * @param target must not exist
      */
     public void copy(Path target, Rewriting rewriting) throws IOException {
+        save(target, writer -> copy(writer, rewriting));
+    }
+
+    /** Copies only the keys with this prefix, with their history and their leases. Throws if there is no such key. */
+    public void copy(Path target, ByteString prefix, Rewriting rewriting) throws IOException {
+        PrefixCopy part = new PrefixCopy(this, prefix);
+        save(target, writer -> part.writeTo(writer, rewriting));
+    }
+
+    /** Writes the same rows each time: once to count the pages, and once to fill them. */
+    private interface Content {
+        void writeTo(BoltWriter writer) throws IOException;
+    }
+
+    private static void save(Path target, Content content) throws IOException {
         BoltWriter measuring = BoltWriter.measure();
-        copy(measuring, rewriting);
+        content.writeTo(measuring);
         long pages = measuring.finish();
-        try (FileChannel file = FileChannel.open(
-                target,
-                Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
-                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")))) {
-            // Only now is it certain that this call created the file, and so may delete it on failure.
-            boolean done = false;
+        Path absolute = target.toAbsolutePath();
+        try (ScratchDirectory directory = ScratchDirectory.create(Objects.requireNonNull(absolute.getParent()))) {
+            Path unfinished = directory.path().resolve(absolute.getFileName());
+            try (FileChannel file = FileChannel.open(
+                    unfinished,
+                    Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
+                    PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")))) {
+                write(file, pages, content);
+            }
+            if (Files.exists(target, LinkOption.NOFOLLOW_LINKS)) {
+                throw new FileAlreadyExistsException(target.toString());
+            }
             try {
-                write(file, pages, rewriting);
-                done = true;
-            } finally {
-                if (!done) {
-                    Files.delete(target);
+                DurableFiles.replace(unfinished, target);
+            } catch (AccessDeniedException e) {
+                // A write-only directory takes the file, and refuses only the fsync.
+                if (Files.exists(unfinished)) {
+                    throw e;
                 }
             }
         }
     }
 
-    private void write(FileChannel file, long pages, Rewriting rewriting) throws IOException {
+    private static void write(FileChannel file, long pages, Content content) throws IOException {
         PageChunker chunker = new PageChunker(CHUNK_BYTES, chunk -> write(file, chunk));
         BoltWriter writer = BoltWriter.write(chunker, pages);
-        copy(writer, rewriting);
+        content.writeTo(writer);
         writer.finish();
         write(file, ByteBuffer.wrap(chunker.finish()));
         file.force(true);
@@ -398,7 +435,9 @@ public final class SavedState implements Closeable {
 
     @Override
     public void close() throws IOException {
-        try (FileChannel file = scratch) {
+        ScratchDirectory directory = unpacked;
+        try (directory;
+                FileChannel file = scratch) {
             database.close();
             if (file != null) {
                 BulkFile.shrink(file);

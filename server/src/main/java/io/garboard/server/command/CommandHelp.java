@@ -15,6 +15,7 @@ final class CommandHelp {
     private static final List<String> EXAMPLES = List.of(
             "backup list --backup-config backup.yaml",
             "backup now --endpoints https://10.0.0.1:2379,https://10.0.0.2:2379",
+            "backup open --backup-config backup.yaml --to 1h --apiserver -- kubectl get deployments -A",
             "backup restore --backup-config backup.yaml --data-dir restored",
             "backup supersede --backup-config backup.yaml --timeline OLD-ID --by ID",
             "backup verify --backup-config backup.yaml",

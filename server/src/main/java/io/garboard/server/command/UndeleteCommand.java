@@ -37,7 +37,7 @@ final class UndeleteCommand implements Callable<Integer> {
             names = "--to",
             paramLabel = "TIME",
             description =
-                    "Restore the state at this time, such as 2026-12-17T09:30:00Z. Default: just before the most recent deletion began.")
+                    "Restore the state at this time, such as 2026-12-17T09:30:00Z, or this long ago, such as 1h. Default: just before the most recent deletion began.")
     private @Nullable String time;
 
     @Option(
@@ -84,7 +84,7 @@ final class UndeleteCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        ObjectFlags.Selector selector = objects.selector(member.takeStoreKeys(), output);
+        ObjectFlags.Selector selector = objects.selector(member.takeStoreKeys(), sources, output);
         sources.check(output);
         Point point = point();
         if (output.isJson() && !yes && !dryRun) {
@@ -156,6 +156,8 @@ final class UndeleteCommand implements Callable<Integer> {
         if (revision != null) {
             return new Point.AtRevision(revision);
         }
-        return time == null ? new Point.BeforeDeletion() : new Point.AtTime(BackupCommand.instant(time, output));
+        return time == null
+                ? new Point.BeforeDeletion()
+                : new Point.AtTime(BackupCommand.instant("--to", time, output));
     }
 }
