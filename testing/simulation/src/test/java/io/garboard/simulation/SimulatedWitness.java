@@ -75,8 +75,9 @@ final class SimulatedWitness {
     /** Whether the loss of any voter's disk loses nothing. */
     boolean isRedundant() {
         List<Long> voters = simulation.voters();
-        return (voters.size() != 2 && !voters.isEmpty())
-                || (landing == 0
+        return voters.size() > 2
+                || (voters.size() == 2
+                        && landing == 0
                         && voters.stream().allMatch(id -> state(id) == WitnessStatus.State.READY)
                         && newest().startsWith("BOTH"));
     }
@@ -106,7 +107,9 @@ final class SimulatedWitness {
         if (voters.size() != 2) {
             return;
         }
-        require(simulation.runUntil(this::isRedundant, 30 * SECOND), "the pair does not become redundant: " + newest());
+        require(
+                simulation.runUntil(() -> isRedundant() || !simulation.voters().equals(voters), 30 * SECOND),
+                "the pair does not become redundant: " + newest());
         if (!simulation.voters().equals(voters)) {
             return;
         }

@@ -182,7 +182,8 @@ public record StartPolicy(DirState state, @Nullable Finding finding, StartFlags 
                             + state.etcdCopies().get(state.etcdCopies().size() - 1)
                             + " to member and lose all writes since the import. To start empty, move every etcd-before-import* away");
         }
-        return state.etcdCopiesDeleted()
+        // A self-managed member gets its data back from its peers or its backups.
+        return state.etcdCopiesDeleted() && flags.goal() == null
                 ? refuse(dir.root()
                         + " had an imported member, which is gone: put it back, or restore a backup. etcd's files"
                         + " were deleted after encryption. To start empty, delete "

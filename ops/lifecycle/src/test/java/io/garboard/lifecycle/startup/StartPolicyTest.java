@@ -79,6 +79,7 @@ class StartPolicyTest {
             ../member.importing/x LOCK                                |              | Refuse
             ../etcd-before-import/x                                   |              | Refuse
             ../etcd-before-import.deleted                             |              | Refuse
+            ../etcd-before-import.deleted                             | managed      | AskPeers
             """)
     void decidesWithoutWriting(String files, String flags, String expected) throws Exception {
         FaultDisk disk = new FaultDisk();
