@@ -1,5 +1,6 @@
 package io.garboard.conformance.cluster;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
@@ -14,6 +15,9 @@ import io.garboard.conformance.harness.ServerProcess;
 import io.garboard.etcd.rpc.DeleteRangeRequest;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
+import java.net.HttpURLConnection;
+import java.net.URI;
+import java.net.URL;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -58,6 +62,7 @@ class WitnessChaosTest {
     private final List<ServerProcess> members = new ArrayList<>();
     private final Map<Failure, List<Long>> gapMillis = new EnumMap<>(Failure.class);
     private Path backupConfig;
+    private int storePort;
 
     @Test
     void historiesStayLinearizable() throws Exception {
@@ -71,6 +76,7 @@ class WitnessChaosTest {
                     directory.resolve("backup.yaml"),
                     minio.storeConfig() + "keyService: {provider: local, keyFile: "
                             + new EncryptionFiles(directory).keyFile() + "}\n");
+            storePort = minio.port();
             members.addAll(List.of(one, two));
             for (ServerProcess member : members) {
                 member.moveTo("m" + number(member), host(member));
@@ -98,7 +104,7 @@ class WitnessChaosTest {
             switch (failure) {
                 case KILL -> victim.kill();
                 case FREEZE -> victim.pause();
-                case ISOLATE -> drop(victim, "ip saddr " + host(other), "tcp sport != 2380 ct direction reply");
+                case ISOLATE -> drop(victim, "ip saddr " + host(other), "tcp sport " + storePort);
                 case CUT -> drop(victim, "ip saddr " + host(other));
             }
             long beganNanos = System.nanoTime();
@@ -114,6 +120,11 @@ class WitnessChaosTest {
                 assertThat(takesAWrite(toOther) && takesAWrite(toVictim))
                         .as("both take writes")
                         .isFalse();
+            }
+            if (failure == Failure.ISOLATE && gapMillis.get(failure).size() == 1) {
+                URL readyz = URI.create(victim.endpoint() + "/readyz").toURL();
+                assertThat(((HttpURLConnection) readyz.openConnection()).getResponseCode())
+                        .isEqualTo(503);
             }
         }
         switch (failure) {
@@ -157,9 +168,7 @@ class WitnessChaosTest {
                 .redirectErrorStream(true)
                 .start();
         byte[] output = nft.getInputStream().readAllBytes();
-        assertThat(nft.waitFor())
-                .as(new String(output, java.nio.charset.StandardCharsets.UTF_8))
-                .isZero();
+        assertThat(nft.waitFor()).as(new String(output, UTF_8)).isZero();
     }
 
     private void start(ServerProcess member) throws IOException {

@@ -16,6 +16,7 @@ public final class Minio implements AutoCloseable {
     private static final String PASSWORD = "test-secret";
 
     private final Path directory;
+    private final int port = ServerProcess.somePort();
     private final String address;
     private final Process process;
 
@@ -25,7 +26,7 @@ public final class Minio implements AutoCloseable {
 
     /** Listens on an address in the test's own network namespace. */
     public Minio(Path directory, String host) throws IOException {
-        this.address = host + ":" + ServerProcess.somePort();
+        this.address = host + ":" + port;
         this.directory = directory;
         Files.createDirectories(directory.resolve("data/backups"));
         Files.writeString(
@@ -54,6 +55,10 @@ public final class Minio implements AutoCloseable {
                 .redirectOutput(directory.resolve("log").toFile())
                 .start();
         Children.add(process);
+    }
+
+    public int port() {
+        return port;
     }
 
     /** The {@code store} section of a backup config. Members retry until MinIO is up. */
