@@ -169,7 +169,7 @@ final class CoreSimulation {
 
     private void cutOrMend() {
         cutLinks.clear();
-        long lonely = 1 + random.nextInt(3);
+        long lonely = 1L + random.nextInt(3);
         int ways = random.nextBoolean() ? 0 : 1 + random.nextInt(5);
         for (long other = 1; other <= 3 && ways > 0; other++) {
             if (ways != 1) {
