@@ -357,6 +357,8 @@ class ManifestsTest {
                 directory.resolve("launcher"),
                 "#!/bin/sh\nexec '" + String.join("' '", Tool.GARBOARD.command()) + "' \"$@\"\n");
         assertThat(launcher.toFile().setExecutable(true)).isTrue();
+        String secrets = EXAMPLES.resolve("make-secrets").toString();
+        run(List.of("env", "GARBOARD=" + launcher, "sh", "-c", "\"$0\" \"$1\"", secrets, directory.toString()));
         Path log = directory.resolve("local.log");
         Process local = start(
                 log,
@@ -364,7 +366,7 @@ class ManifestsTest {
                         "env",
                         "GARBOARD=" + launcher,
                         ROOT.resolve("bin/local-apiserver").toString(),
-                        "--dir=" + directory,
+                        "--dir=" + directory.resolve("local"),
                         "--port=" + ServerProcess.somePort(),
                         "--client-port=" + ServerProcess.somePort(),
                         "--peer-port=" + ServerProcess.somePort()));
@@ -378,7 +380,7 @@ class ManifestsTest {
         return local;
     }
 
-    /** The script's directory has a folder for each Secret, so it stands in for /etc/garboard. */
+    /** The directory of make-secrets has a folder for each Secret, so it stands in for /etc/garboard. */
     private void checkSidecar(String name, String json) throws Exception {
         JsonObject container = JsonParser.parseString(json).getAsJsonObject();
         Map<String, String> substitutes = Map.of(
@@ -490,7 +492,7 @@ class ManifestsTest {
     private String run(List<String> start, String... arguments) throws IOException, InterruptedException {
         List<String> command = new ArrayList<>(start);
         command.addAll(List.of(arguments));
-        command.addAll(List.of("--namespace=strict", "--kubeconfig=" + directory.resolve("kubeconfig")));
+        command.addAll(List.of("--namespace=strict", "--kubeconfig=" + directory.resolve("local/kubeconfig")));
         Path out = directory.resolve("out");
         Path err = directory.resolve("err");
         ProcessBuilder builder =
