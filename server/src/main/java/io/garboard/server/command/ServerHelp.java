@@ -17,6 +17,10 @@ import picocli.CommandLine.Model.OptionSpec;
 public final class ServerHelp {
 
     private static final int WIDTH = 100;
+    private static final String SERVER_EXAMPLE =
+            " --data-dir demo.garboard --listen-metrics-urls http://127.0.0.1:2381";
+    private static final String PROXY_EXAMPLE =
+            " --upstream http://127.0.0.1:2379 --listen-client-urls http://127.0.0.1:12379";
 
     private ServerHelp() {}
 
@@ -59,7 +63,10 @@ public final class ServerHelp {
                 .description(
                         isProxy(program)
                                 ? "Proxy an existing etcd cluster, adding TLS, limits, metrics and encrypted Secrets."
-                                : "Serve etcd's API.")
+                                : "Serve etcd's API.",
+                        "",
+                        "Example:",
+                        "  " + program + (isProxy(program) ? PROXY_EXAMPLE : SERVER_EXAMPLE))
                 .synopsisHeading("")
                 .customSynopsis(usage(program).split("\n"))
                 .footer("""

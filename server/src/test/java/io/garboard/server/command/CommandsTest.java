@@ -9,6 +9,7 @@ import io.garboard.core.datadir.Name;
 import io.garboard.core.member.bootstrap.LogBootstrap;
 import io.garboard.core.wal.WalIdentity;
 import io.garboard.lifecycle.startup.StartEnvironment;
+import io.garboard.server.config.ConfigLoader;
 import io.garboard.server.flags.Flag;
 import io.garboard.server.flags.Flag.Section;
 import io.garboard.server.flags.ServerFlags;
@@ -190,6 +191,18 @@ class CommandsTest {
     @Test
     void everyExampleIsValid() {
         assertExamples(new Commands(Map.of(), System.out, System.err).commands);
+    }
+
+    @Test
+    void theExamplesOfTheServerAndTheProxyHaveValidFlags() throws Exception {
+        for (String program : List.of("garboard server", "garboard proxy")) {
+            String help = new CommandLine(ServerHelp.spec(program)).getUsageMessage(CommandLine.Help.Ansi.OFF);
+            assertThat(help).contains("Example:\n  " + program + " --");
+            String flags = help.replaceFirst("(?s).*Example:\n  " + program + " (.*?)\n.*", "$1");
+            ConfigLoader.Parsed parsed = ConfigLoader.parse(List.of(flags.split(" ", -1)), Map.of());
+            assertThat(program.endsWith("proxy") ? ConfigLoader.validateProxy(parsed) : ConfigLoader.validate(parsed))
+                    .isNotNull();
+        }
     }
 
     private static void assertExamples(CommandLine command) {
