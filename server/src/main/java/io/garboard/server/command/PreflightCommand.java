@@ -54,7 +54,7 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "preflight",
         description = {
-            "Check beside a running etcd whether Garboard can import it on this node, or beside a running Garboard member or proxy whether this version can take its place. With --config-file and no data yet, check a member before its first start. Changes nothing.",
+            "Check beside a running etcd whether Garboard can import it on this node, or beside a running Garboard member or proxy whether this version can take its place. With --config-file and no data yet, check a self-managed member before its first start. Changes nothing.",
             "The exit code is 0 if all checks pass, and 4 if one fails."
         })
 final class PreflightCommand implements Callable<Integer> {

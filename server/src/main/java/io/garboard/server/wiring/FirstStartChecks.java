@@ -14,8 +14,11 @@ import java.util.Optional;
 /** Read-only checks of a member that has no data yet. Each describes its result, or throws with a remedy. */
 public record FirstStartChecks(ServerConfig config) {
 
-    /** Whether the data directory is missing or holds no data. */
+    /** Whether the member is self-managed, and has no data. For etcd's own config file, that is a failed import. */
     public boolean apply() {
+        if (config.selfManaged() == null) {
+            return false;
+        }
         try {
             return Files.notExists(config.dataDir())
                     || (Files.isReadable(config.dataDir())
