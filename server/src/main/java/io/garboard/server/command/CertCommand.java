@@ -25,10 +25,12 @@ final class CertCommand {
             description = {"Renew all certificates but the CAs, and say which files go where. Nothing needs a restart."
             })
     void renew(@Parameters(paramLabel = "DIR", description = DIRECTORY) Path directory, @Mixin Output output)
-            throws IOException {
+            throws IOException, InterruptedException {
         try (KitFiles files = KitFiles.open(directory)) {
             List<KitMember> members = ClusterList.read(files);
-            new KitCertificates(files, Instant.now()).write(members, true);
+            KitCertificates certificates = new KitCertificates(files, Instant.now());
+            certificates.write(members, true);
+            new LoadedCertificates(directory, certificates, members).refuseOlderCopy(output::warn);
             KitReport report = new KitReport(output, directory, members, files.commit());
             report.updateMembers();
             report.updateApiServers();
@@ -57,21 +59,22 @@ final class CertCommand {
             KitCertificates certificates = new KitCertificates(files, Instant.now());
             // A run that was killed has left its step incomplete.
             certificates.write(members, false);
-            List<String> changed = files.commit();
-            if (changed.isEmpty()) {
-                if (certificates.step() == Step.CLIENTS && !clientsRestarted) {
+            if (!certificates.isStepUnfinished()) {
+                if (!files.uncommitted().isEmpty()) {
+                    throw new IOException("these files of " + directory + " are missing, or are not from its CAs: "
+                            + String.join(", ", files.uncommitted())
+                            + ". Put them back, or let garboard init write them anew and install what it prints");
+                } else if (certificates.step() == Step.CLIENTS && !clientsRestarted) {
                     throw new IOException(
                             "step 3 cuts off every client that depends on the old CA, and kube-apiserver reads its CA file only"
                                     + " at its start. Restart each API server with the files in "
                                     + directory.resolve("apiserver")
                                     + ", and then run this with " + CONFIRM);
-                } else if (certificates.step() != Step.NONE) {
-                    new LoadedCertificates(directory, certificates, members).require();
                 }
+                new LoadedCertificates(directory, certificates, members).require();
                 certificates.advance(members);
-                changed = files.commit();
             }
-            print(certificates.step(), new KitReport(output, directory, members, changed));
+            print(certificates.step(), new KitReport(output, directory, members, files.commit()));
         }
     }
 

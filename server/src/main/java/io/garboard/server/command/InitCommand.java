@@ -79,6 +79,9 @@ final class InitCommand implements Callable<Integer> {
                             ? report.path("") + " is up to date."
                             : "Wrote " + report.path("") + ".");
             printMembers(report, isNew ? List.of() : before);
+            if (!isNew) {
+                report.updateApiServers();
+            }
             printUse(report, setup.hasBackups());
             ObjectNode json = report.json().put("backups", setup.hasBackups());
             report.apiServerFlags().forEach(json.putArray("apiServerFlags")::add);
@@ -89,8 +92,7 @@ final class InitCommand implements Callable<Integer> {
 
     private void printMembers(KitReport report, List<KitMember> before) {
         output.line("");
-        // The running members come first, since a new one waits until they list it.
-        report.members().stream().filter(before::contains).forEach(member -> report.update(member.name()));
+        // Leaving members come first: one that stays alone could otherwise bootstrap a second cluster beside them.
         for (KitMember member : before) {
             if (report.members().stream().noneMatch(each -> each.name().equals(member.name()))) {
                 report.update(member.name());
@@ -98,6 +100,8 @@ final class InitCommand implements Callable<Integer> {
                         + " leaves the cluster. Stop it only once garboard status no longer lists it.");
             }
         }
+        // The running members come next, since a new one waits until they list it.
+        report.members().stream().filter(before::contains).forEach(member -> report.update(member.name()));
         for (KitMember member : report.members()) {
             if (before.contains(member)) {
                 continue;
@@ -109,7 +113,7 @@ final class InitCommand implements Callable<Integer> {
             } else {
                 output.line("Copy " + report.path(member.name()) + " to " + member.host()
                         + ", which has the package, and run there as root:");
-                output.line("  " + KitReport.INSTALL + member.name() + "/* /etc/garboard/ && rm -r " + member.name());
+                report.install(member.name(), member.name() + "/*");
                 output.line("  systemctl enable --now garboard");
             }
         }

@@ -59,7 +59,7 @@ final class KeyringCommand {
     void addLocalVersion(
             @Mixin Output output,
             @Option(names = "--file", required = true, paramLabel = "FILE", description = KEY_FILE) Path path)
-            throws IOException {
+            throws IOException, InterruptedException {
         KitKeys.refuseCopy(path);
         KitKeys.change(path, output, () -> {
             String id = file(path).addVersion();
@@ -74,7 +74,7 @@ final class KeyringCommand {
     void trimLocal(
             @Mixin Output output,
             @Option(names = "--file", required = true, paramLabel = "FILE", description = KEY_FILE) Path path)
-            throws IOException {
+            throws IOException, InterruptedException {
         LocalKeyFile file = file(path);
         KitKeys.change(path, output, () -> {
             var ids = file.retireOldVersions();

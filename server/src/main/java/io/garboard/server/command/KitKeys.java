@@ -3,9 +3,13 @@ package io.garboard.server.command;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.garboard.client.MemberClient;
+import io.garboard.config.ErrorText;
 import io.garboard.config.TextFiles;
 import io.garboard.config.YamlSection;
+import io.garboard.proxy.api.KeyringRequests;
 import io.garboard.server.kit.ClusterList;
+import io.garboard.server.kit.KitCertificates;
 import io.garboard.server.kit.KitFiles;
 import io.garboard.server.kit.KitMember;
 import io.garboard.server.kit.MemberConfigFile;
@@ -13,19 +17,16 @@ import io.garboard.server.kit.SharedFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.regex.Pattern;
 
 /** Keeps a kit's key files from falling behind those of its members. */
 final class KitKeys {
-
-    private static final Pattern NEEDED_KEY = Pattern.compile("key (\\S+) of key service '([^']+)'");
 
     private record Key(String provider, String id) {}
 
@@ -43,7 +44,8 @@ final class KitKeys {
     }
 
     /** Changes a key file. If it is a kit's, copies it to the members' directories, and says what to install. */
-    static void change(Path keyFile, Output output, Output.Step<ObjectNode> change) throws IOException {
+    static void change(Path keyFile, Output output, Output.Step<ObjectNode> change)
+            throws IOException, InterruptedException {
         Path directory = Objects.requireNonNullElse(keyFile.getParent(), Path.of("."));
         if (!KitFiles.isKit(directory)) {
             output.json(change.run());
@@ -53,12 +55,33 @@ final class KitKeys {
             List<KitMember> members = ClusterList.read(files);
             // Fails before the change if a copy must not be replaced.
             SharedFiles.distribute(files, members);
+            refuseOlderCopy(
+                    new LoadedCertificates(directory, new KitCertificates(files, Instant.now()), members), output);
             ObjectNode json = change.run();
             SharedFiles.distribute(files, members);
             KitReport report = new KitReport(output, directory, members, files.commit());
             report.updateMembers();
             report.remindToSave();
             output.json(json.setAll(report.json()));
+        }
+    }
+
+    /** Fails if the cluster uses a KEK that the kit lacks: installing the kit's file would take it from the members. */
+    private static void refuseOlderCopy(LoadedCertificates cluster, Output output)
+            throws IOException, InterruptedException {
+        for (KitMember member : cluster.refuseOlderCopy(output::warn)) {
+            String keyring;
+            try (MemberClient client = cluster.open(member)) {
+                keyring = client.text(KeyringRequests.SERVICE + "/StatusJson");
+            } catch (IOException e) {
+                output.warn(member.name() + " does not name its keys (" + ErrorText.of(e) + "): make sure that "
+                        + cluster.directory() + " is the newest copy");
+                continue;
+            }
+            Optional<String> lacking = lacking(cluster.directory().resolve(SharedFiles.ENCRYPTION), keyring);
+            if (lacking.isPresent()) {
+                throw new IOException("nothing has changed: " + lacking.get());
+            }
         }
     }
 
@@ -75,20 +98,6 @@ final class KitKeys {
                         epoch.path("provider").asText(), epoch.path("keyId").asText()));
             }
         }
-        return lacking(encryptionConfig, keys);
-    }
-
-    /** Says which of a backup's needed keys, as {@code backup verify} names them, the key files lack. */
-    static Optional<String> lackingForBackup(Path encryptionConfig, Collection<String> neededKeys) throws IOException {
-        return lacking(
-                encryptionConfig,
-                neededKeys.stream()
-                        .flatMap(text -> NEEDED_KEY.matcher(text).results())
-                        .map(key -> new Key(key.group(2), key.group(1)))
-                        .toList());
-    }
-
-    private static Optional<String> lacking(Path encryptionConfig, List<Key> keys) throws IOException {
         YamlSection root = YamlSection.read(TextFiles.read(encryptionConfig), encryptionConfig.toString());
         List<YamlSection> services = new ArrayList<>(root.sections("keyService"));
         services.addAll(root.sections("previousKeyServices"));

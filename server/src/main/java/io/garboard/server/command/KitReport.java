@@ -9,7 +9,8 @@ import java.util.stream.Collectors;
 /** Says where the changed files of a kit go. {@code changed} has their paths within {@code directory}. */
 record KitReport(Output output, Path directory, List<KitMember> members, List<String> changed) {
 
-    static final String INSTALL = "install -o garboard -g garboard -m 600 ";
+    /** Keeps each file that it replaces: the wrong kit would otherwise destroy the last copy of a key. */
+    private static final String INSTALL = "install -C --backup=numbered -o garboard -g garboard -m 600 ";
 
     private static final String ON_API_SERVERS = "/etc/kubernetes/pki/garboard";
 
@@ -46,14 +47,19 @@ record KitReport(Output output, Path directory, List<KitMember> members, List<St
         if (isLocal()) {
             output.line(member + " has its new files in place: " + String.join(" ", files));
         } else {
-            output.line("Copy these files to the machine of " + member + ", and run there as root:");
-            output.line("  " + INSTALL + String.join(" ", files) + " /etc/garboard/");
+            output.line("Copy " + path(member) + " to the machine of " + member + ", and run there as root:");
+            install(member, String.join(" ", files));
         }
         if (files.stream()
                 .anyMatch(file ->
                         (file.endsWith(".yaml") && !file.endsWith("/cluster.yaml")) || file.endsWith("/s3-ca.crt"))) {
             output.line("  Then restart it, while all other members are healthy.");
         }
+    }
+
+    /** Prints the command that installs files of a member's directory, and removes that copy of its keys. */
+    void install(String member, String files) {
+        output.line("  " + INSTALL + files + " /etc/garboard/ && rm -r " + member);
     }
 
     void updateApiServers() {

@@ -2,6 +2,7 @@ package io.garboard.server.command;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.common.base.Throwables;
 import io.garboard.client.MemberClient;
 import io.garboard.config.ErrorText;
 import io.garboard.core.service.MetricNames;
@@ -19,6 +20,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
+import java.util.function.Consumer;
 
 /**
  * Asks a kit's members whether they use its TLS files. It reads their metrics on the client port, since a firewall
@@ -33,26 +35,17 @@ record LoadedCertificates(Path directory, KitCertificates certificates, List<Kit
 
     /** Fails unless every member of the cluster is in the kit, and has loaded its files. */
     void require() throws IOException, InterruptedException {
-        long deadlineNanos = System.nanoTime() + RELOAD.toNanos();
         Set<String> faults = new LinkedHashSet<>();
         for (KitMember member : members) {
             try (MemberClient client = open(member)) {
-                List<String> stale = stale(client, member);
-                while (!stale.isEmpty() && System.nanoTime() - deadlineNanos < 0) {
-                    Thread.sleep(500);
-                    stale = stale(client, member);
-                }
+                List<String> stale = awaitLoaded(client, member, KitCertificates.MEMBER_FILES);
                 if (!stale.isEmpty()) {
-                    faults.add(member.name() + " has not loaded " + String.join(" and ", stale)
-                            + ": install the files from " + directory.resolve(member.name()));
+                    faults.add(notLoaded(member, stale));
                 }
                 faults.addAll(strangers(client));
             } catch (IOException | ExecutionException e) {
-                faults.add(member.name() + " does not respond at " + member.clientUrl() + " ("
-                        + ErrorText.of(
-                                e instanceof ExecutionException ? Objects.requireNonNullElse(e.getCause(), e) : e)
-                        + "): start it with the files from " + directory.resolve(member.name())
-                        + ", or take it off the list with garboard init");
+                refuseOtherAuthority(member, e);
+                faults.add(silent(member, e) + ": start it, or take it off the list with garboard init");
             }
         }
         if (!faults.isEmpty()) {
@@ -61,17 +54,81 @@ record LoadedCertificates(Path directory, KitCertificates certificates, List<Kit
         }
     }
 
-    private MemberClient open(KitMember member) throws IOException {
+    /**
+     * Fails if a member has other CAs than the kit. One that does not respond gets a warning, since expired certificates
+     * must be renewable.
+     *
+     * @return the members that have responded
+     */
+    List<KitMember> refuseOlderCopy(Consumer<String> warnings) throws IOException, InterruptedException {
+        List<KitCertificates.MemberFile> authorities = KitCertificates.MEMBER_FILES.stream()
+                .filter(file -> file.kind().equals("ca"))
+                .toList();
+        List<KitMember> responding = new ArrayList<>();
+        for (KitMember member : members) {
+            List<String> stale;
+            try (MemberClient client = open(member)) {
+                stale = awaitLoaded(client, member, authorities);
+            } catch (IOException | ExecutionException e) {
+                refuseOtherAuthority(member, e);
+                warnings.accept(silent(member, e) + ": make sure that " + directory + " is the newest copy");
+                continue;
+            }
+            if (!stale.isEmpty()) {
+                throw new IOException("nothing has changed: " + notLoaded(member, stale));
+            }
+            responding.add(member);
+        }
+        return responding;
+    }
+
+    private void refuseOtherAuthority(KitMember member, Exception failure) throws IOException {
+        // The words of CertificateChains. An expired certificate has others.
+        if (Throwables.getCausalChain(failure).stream()
+                .anyMatch(cause -> String.valueOf(cause.getMessage()).contains("signed by unknown authority"))) {
+            throw new IOException(
+                    "nothing has changed: " + member.name() + " shows a certificate from a CA that "
+                            + directory.resolve(KitCertificates.TRUST)
+                            + " lacks, so these files would cut it off. Use the newest copy of this cluster's directory",
+                    failure);
+        }
+    }
+
+    private String notLoaded(KitMember member, List<String> stale) {
+        return member.name() + " has not loaded " + String.join(" and ", stale) + ": if " + directory
+                + " is the newest copy, install the files from " + directory.resolve(member.name())
+                + ", and otherwise use that copy";
+    }
+
+    private static String silent(KitMember member, Exception e) {
+        return member.name() + " does not respond at " + member.clientUrl() + " ("
+                + ErrorText.of(e instanceof ExecutionException ? Objects.requireNonNullElse(e.getCause(), e) : e) + ")";
+    }
+
+    /** Connects to a member as the kit's administrator. */
+    MemberClient open(KitMember member) throws IOException {
         Path admin = directory.resolve(KitCertificates.ADMIN);
         MemberConnection.Tls tls = new MemberConnection.Tls(directory.resolve(KitCertificates.TRUST), admin, admin);
         return new MemberClient(MemberConnection.config(member.clientUrl().toString(), tls, null, TIMEOUT), TIMEOUT);
     }
 
-    private List<String> stale(MemberClient client, KitMember member)
+    /** Returns the names of the files that a member has not loaded, after the time that it needs for that. */
+    private List<String> awaitLoaded(MemberClient client, KitMember member, List<KitCertificates.MemberFile> files)
+            throws IOException, ExecutionException, InterruptedException {
+        List<String> stale = stale(client, member, files);
+        long deadlineNanos = System.nanoTime() + RELOAD.toNanos();
+        while (!stale.isEmpty() && System.nanoTime() - deadlineNanos < 0) {
+            Thread.sleep(500);
+            stale = stale(client, member, files);
+        }
+        return stale;
+    }
+
+    private List<String> stale(MemberClient client, KitMember member, List<KitCertificates.MemberFile> files)
             throws IOException, ExecutionException, InterruptedException {
         String metrics = new String(client.get("/metrics").get(), UTF_8);
         List<String> stale = new ArrayList<>();
-        for (KitCertificates.MemberFile file : KitCertificates.MEMBER_FILES) {
+        for (KitCertificates.MemberFile file : files) {
             String series = MetricNames.TLS_HASH + "{file=\"" + file.kind() + "\",use=\"" + file.use() + "\"} ";
             long expected = ReloadingTls.hash(certificates.expected(member, file));
             if (metrics.lines()

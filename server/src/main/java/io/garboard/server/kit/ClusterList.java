@@ -46,12 +46,20 @@ public final class ClusterList {
         }
     }
 
-    /** Writes the list for the kit, for its members, and for those that are to leave. */
-    static void write(KitFiles files, List<KitMember> members) throws IOException {
-        String setting = members.stream()
+    private static String setting(List<KitMember> members) {
+        return members.stream()
                 .map(member -> member.name() + "=" + member.peerUrl())
                 .collect(Collectors.joining(",", KEY + ": ", ""));
-        write(files, FILE, setting);
+    }
+
+    /** Writes the list at the top of the kit. */
+    static void write(KitFiles files, List<KitMember> members) throws IOException {
+        write(files, FILE, setting(members));
+    }
+
+    /** Writes the list for the members, and for those that are to leave. */
+    static void distribute(KitFiles files, List<KitMember> members) throws IOException {
+        String setting = setting(members);
         for (KitMember member : members) {
             write(files, member.file(FILE), setting);
         }

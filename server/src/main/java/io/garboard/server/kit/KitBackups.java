@@ -31,7 +31,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** Turns {@code --backups} into a kit's backup config, once the store has passed a trial. */
+/** Turns {@code --backups} into a kit's backup config, and tries the store. */
 final class KitBackups {
 
     private static final Pattern S3 = Pattern.compile("(?i)s3://([\\w.-]+)(?:/+(.*?))?/*");
@@ -69,26 +69,33 @@ final class KitBackups {
         }
     }
 
-    void write(List<KitMember> members, Map<String, String> environment, InstantSource clock) throws IOException {
+    /** Gathers the config's files. Returns false if the kit has this store already. */
+    boolean write(Map<String, String> environment, InstantSource clock) throws IOException {
         String present = files.read(SharedFiles.BACKUP);
         if (present != null) {
             requireSameStore(
                     YamlSection.read(present, files.shown(SharedFiles.BACKUP).toString())
                             .section("store"));
-            return;
+            return false;
         }
-        String path = options.get("path");
-        if (path == null) {
+        if (!options.containsKey("path")) {
             add(new AwsSettings(environment));
-        } else {
-            prepareDirectory(Path.of(path), members);
         }
-        tryStore();
         for (Map.Entry<String, String> file : named.entrySet()) {
             files.put(file.getKey(), file.getValue());
         }
         files.put(
                 SharedFiles.BACKUP, SharedFiles.HEADING + store() + SharedFiles.keyService(files, "backup.key", clock));
+        return true;
+    }
+
+    /** Creates the store's directory if it has one, and refuses a store that fails the trial. */
+    void prepare(List<KitMember> members) throws IOException {
+        String path = options.get("path");
+        if (path != null) {
+            prepareDirectory(Path.of(path), members);
+        }
+        tryStore();
     }
 
     private void requireSameStore(YamlSection store) throws IOException {

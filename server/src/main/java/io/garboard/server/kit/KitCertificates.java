@@ -83,6 +83,14 @@ public final class KitCertificates {
         return step;
     }
 
+    /** Whether a command has taken the current step, and was killed before it said so. Call {@link #write} first. */
+    public boolean isStepUnfinished() {
+        // Step 1 changes the state too, but not the API servers' CA file.
+        return step == Step.NONE
+                ? files.changed().containsAll(List.of(STATE, APISERVER_TRUST))
+                : !files.changed().isEmpty();
+    }
+
     /** Begins a rotation, takes its next step, or ends it. */
     public void advance(List<KitMember> members) throws IOException {
         if (step == Step.NONE) {

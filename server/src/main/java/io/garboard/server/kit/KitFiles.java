@@ -7,6 +7,8 @@ import com.google.common.io.RecursiveDeleteOption;
 import io.garboard.config.TextFiles;
 import io.garboard.spi.files.DurableFiles;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -14,6 +16,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -27,7 +30,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class KitFiles implements AutoCloseable {
 
-    private static final String LOCK = ".lock";
+    /** Also lists the files that a command changes, until it ends. After a kill, the next command thus reports them. */
+    private static final String LOCK = ".garboard-lock";
 
     private final Path directory;
 
@@ -37,17 +41,27 @@ public final class KitFiles implements AutoCloseable {
     private final FileChannel lock;
     private final Map<String, String> changes = new LinkedHashMap<>();
 
+    /** The files that a killed command may have changed. */
+    private final Set<String> unreported = new LinkedHashSet<>();
+
+    private boolean isCommitted;
+
     private KitFiles(Path directory, Path root) throws IOException {
         this.directory = directory;
         this.root = root;
         lock = FileChannel.open(
                 root.resolve(LOCK),
-                Set.of(StandardOpenOption.CREATE, StandardOpenOption.WRITE),
+                Set.of(StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE),
                 PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
         if (lock.tryLock() == null) {
             lock.close();
             throw new IOException("another garboard command is changing " + directory + ": wait for its end");
         }
+        // Through this channel, since closing another one would release the lock.
+        new String(Channels.newInputStream(lock).readAllBytes(), UTF_8)
+                .lines()
+                .filter(name -> Files.isRegularFile(path(name)))
+                .forEach(unreported::add);
     }
 
     public static boolean isKit(Path directory) {
@@ -69,8 +83,7 @@ public final class KitFiles implements AutoCloseable {
         if (isKit(directory)) {
             return open(directory);
         } else if (Files.exists(directory, LinkOption.NOFOLLOW_LINKS)) {
-            if (!Files.isDirectory(directory)
-                    || !(entries(directory).isEmpty() || Files.exists(directory.resolve(LOCK)))) {
+            if (!Files.isDirectory(directory) || isForeign(directory)) {
                 throw new IOException(
                         directory + " is not empty, and garboard init has not written it: give a new directory");
             }
@@ -82,11 +95,19 @@ public final class KitFiles implements AutoCloseable {
         }
         Path absolute = directory.toAbsolutePath().normalize();
         Path staging = absolute.resolveSibling("." + absolute.getFileName() + ".garboard-init");
+        if (Files.exists(staging, LinkOption.NOFOLLOW_LINKS)
+                && (!Files.isDirectory(staging, LinkOption.NOFOLLOW_LINKS) || isForeign(staging))) {
+            throw new IOException(staging + " is in the way, and garboard init has not written it: move it away");
+        }
         DurableFiles.createDirectories(staging);
         KitFiles files = new KitFiles(absolute, staging);
         // What a killed run has left here was never in use.
         files.clear();
         return files;
+    }
+
+    private static boolean isForeign(Path directory) throws IOException {
+        return !entries(directory).isEmpty() && Files.notExists(directory.resolve(LOCK));
     }
 
     private static List<Path> entries(Path directory) throws IOException {
@@ -157,8 +178,26 @@ public final class KitFiles implements AutoCloseable {
         }
     }
 
-    /** Writes the changes, and returns the names of the changed files. */
+    /** Returns the names of the files that {@link #commit} will write. */
+    public List<String> uncommitted() {
+        return List.copyOf(changes.keySet());
+    }
+
+    /** Returns the names of the changed files, with those of a killed command. */
+    public List<String> changed() {
+        return Stream.concat(unreported.stream(), changes.keySet().stream())
+                .distinct()
+                .toList();
+    }
+
+    /** Writes the changes, and returns {@link #changed}. The caller reports those before it closes the kit. */
     public List<String> commit() throws IOException {
+        List<String> changed = changed();
+        ByteBuffer names = UTF_8.encode("\n" + String.join("\n", changes.keySet()));
+        while (names.hasRemaining()) {
+            lock.write(names);
+        }
+        lock.force(true);
         for (Map.Entry<String, String> change : changes.entrySet()) {
             Path file = path(change.getKey()).toAbsolutePath();
             DurableFiles.createDirectories(Objects.requireNonNull(file.getParent()));
@@ -168,8 +207,8 @@ public final class KitFiles implements AutoCloseable {
             DurableFiles.replace(root, directory);
             root = directory;
         }
-        List<String> changed = List.copyOf(changes.keySet());
         changes.clear();
+        isCommitted = true;
         return changed;
     }
 
@@ -180,6 +219,8 @@ public final class KitFiles implements AutoCloseable {
                 MoreFiles.deleteRecursively(root, RecursiveDeleteOption.ALLOW_INSECURE);
             } else if (entries(root).isEmpty()) {
                 Files.delete(path(LOCK));
+            } else if (isCommitted) {
+                lock.truncate(0);
             }
         }
     }

@@ -45,21 +45,28 @@ public record KitSetup(
             files.putIfAbsent(
                     SharedFiles.ENCRYPTION,
                     SharedFiles.HEADING + SharedFiles.keyService(files, "kek", clock) + "administrators: [admin]\n");
+            ClusterList.write(files, members);
         } else if (before.isEmpty()) {
             throw files.missing(ClusterList.FILE);
         } else if (names(members).stream().noneMatch(names(before)::contains)) {
             throw new IOException("--member names none of " + String.join(", ", names(before))
                     + ", so the new members would form a second cluster: list the members that stay, too");
         }
-        if (backups != null) {
-            new KitBackups(files, backups, warnings).write(members, environment, clock);
-        }
-        ClusterList.write(files, members);
+        SharedFiles.refuseLostBackupConfig(files, members);
+        KitBackups store = backups == null ? null : new KitBackups(files, backups, warnings);
+        boolean isNewStore = store != null && store.write(environment, clock);
+        ClusterList.distribute(files, members);
         new KitCertificates(files, clock.instant()).write(members, false);
         SharedFiles.distribute(files, members);
-        // Last, so that a member cannot start before it has all its files.
+        // After those, so that a member cannot start before it has all its files.
         MemberConfigFile.write(files, members);
         files.put(ADMIN_ENV, adminEnv(members));
+        // Last, so that the run after a kill still knows who joins and who leaves.
+        ClusterList.write(files, members);
+        if (store != null && isNewStore) {
+            // After all other refusals, since it may create a directory.
+            store.prepare(members);
+        }
         return members;
     }
 

@@ -85,7 +85,7 @@ public final class MemberConfigFile {
             } else if (!text.contains(member.peerUrl().toString())) {
                 throw new IOException(
                         files.shown(member.file(FILE)) + " is for another address than " + member.peerUrl()
-                                + ". Give the new machine a new name. To move this member, move that file away and run this again");
+                                + ". Give the new machine a new name. To move this member, put the new address into that file, and run this again");
             }
             for (Map.Entry<String, String> setting : settings.entrySet()) {
                 if (!Pattern.compile("(?mi)^" + setting.getKey() + "\\h*:")

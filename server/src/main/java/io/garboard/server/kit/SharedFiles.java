@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /** The files that all members have in common: the encryption and backup configs, and what those name beside them. */
 public final class SharedFiles {
 
-    static final String ENCRYPTION = "encryption.yaml";
+    public static final String ENCRYPTION = "encryption.yaml";
     static final String BACKUP = "backup.yaml";
     static final String HEADING =
             "# Edit this file at the top of the directory that garboard init wrote, and run garboard init again.\n";
@@ -32,8 +32,18 @@ public final class SharedFiles {
         return "keyService: {provider: local, keyFile: " + ConfigDirectory.PREFIX + name + "}\n";
     }
 
+    /** Fails if the members have a backup config and the kit has none, which would pass for a cluster without backups. */
+    static void refuseLostBackupConfig(KitFiles files, List<KitMember> members) throws IOException {
+        for (KitMember member : members) {
+            if (files.read(BACKUP) == null && files.read(member.file(BACKUP)) != null) {
+                throw files.missing(BACKUP);
+            }
+        }
+    }
+
     /** Copies the kit's files to its members, unless that would lose a key or an edit. */
     public static void distribute(KitFiles files, List<KitMember> members) throws IOException {
+        refuseLostBackupConfig(files, members);
         List<String> configs = files.read(BACKUP) == null ? List.of(ENCRYPTION) : List.of(ENCRYPTION, BACKUP);
         // In this order, a running member never lacks a key or a file that it is told of.
         Set<String> names = new LinkedHashSet<>();

@@ -2,13 +2,19 @@ package io.garboard.server.command;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import io.garboard.server.config.ConfigLoader;
 import io.garboard.server.config.ServerConfig;
+import io.garboard.server.kit.ClusterList;
+import io.garboard.server.kit.KitCertificates;
+import io.garboard.server.kit.KitFiles;
 import io.garboard.server.wiring.ImportChecks;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
@@ -20,6 +26,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -39,10 +46,52 @@ class InitCommandTest {
 
     private Path kit;
 
+    /** Holds a port without listening, for the commands that ask the members. */
+    private final Socket silent = new Socket();
+
     @BeforeEach
     void nameTheKit() {
         kit = parent.resolve("it's a kit");
         environment.put("HOME", parent.toString());
+    }
+
+    @AfterEach
+    void freeThePort() throws IOException {
+        silent.close();
+    }
+
+    private void initStoppedMember() throws IOException {
+        silent.bind(new InetSocketAddress("127.0.0.1", 0));
+        ok("init KIT --member m1=127.0.0.1:" + silent.getLocalPort());
+    }
+
+    /** Makes the write of a file fail, which leaves the kit as a kill at that point does. */
+    private AutoCloseable stopAt(String name) throws IOException {
+        Path obstacle = Files.createDirectories(kit.resolve(name + ".tmp/obstacle"));
+        return () -> {
+            Files.delete(obstacle);
+            Files.delete(obstacle.getParent());
+        };
+    }
+
+    /** Takes a step of a rotation without asking the members. */
+    private void advance() throws IOException {
+        try (KitFiles files = KitFiles.open(kit)) {
+            new KitCertificates(files, Instant.now()).advance(ClusterList.read(files));
+            files.commit();
+        }
+    }
+
+    private void killStepAt(String name) throws Exception {
+        AutoCloseable obstacle = stopAt(name);
+        assertThatIOException().isThrownBy(this::advance);
+        obstacle.close();
+    }
+
+    private String privateKey(String name) throws IOException {
+        return text(name)
+                .substring(text(name).indexOf("-----BEGIN PRIVATE KEY"))
+                .strip();
     }
 
     /** In the command, KIT is the kit's directory, and TMP its parent. */
@@ -116,7 +165,12 @@ class InitCommandTest {
         assertThat(checks.flags()).contains("accepts");
         assertThat(checks.certificates(Instant.EPOCH)).startsWith("valid until");
         assertThat(String.join("", contents(kit.resolve("m1")).values()))
-                .doesNotContain(text("ca/client-1.pem"), text("ca/peer-1.pem"), parent + "/it");
+                .contains(privateKey("m1/peer.pem"))
+                .doesNotContain(
+                        privateKey("ca/client-1.pem"),
+                        privateKey("ca/peer-1.pem"),
+                        privateKey("admin.pem"),
+                        parent + "/it");
         assertThat(text("m1/ca.crt")).isNotEqualTo(text("m1/peer-ca.crt"));
         assertThat(changedBy("init KIT --backups TMP/store/")).isEmpty();
     }
@@ -173,13 +227,80 @@ class InitCommandTest {
         refused("init TMP", "is not empty");
         refused("cert renew TMP", "is not a directory that garboard init has written");
         refused("init KIT --backups TMP/store", "another cluster's backups");
+        Files.createFile(parent.resolve("store/.lock"));
+        refused("init TMP/store", "is not empty");
+    }
+
+    @Test
+    void aLinkInPlaceOfTheStagingDirectoryIsNotFollowed() throws IOException {
+        Path other = Files.createDirectory(parent.resolve("other"));
+        Files.createFile(other.resolve("precious"));
+        Files.createSymbolicLink(parent.resolve("." + kit.getFileName() + ".garboard-init"), other);
+        refused("init KIT", "is in the way");
+    }
+
+    @Test
+    void aRefusalLeavesNoBackupDirectory() throws IOException {
+        ok("init KIT");
+        refused("init KIT --member m1=127.0.0.9 --backups TMP/store", "another address");
+    }
+
+    @Test
+    void twoMembersWithBackupsGetAWitness() throws Exception {
+        ok("init KIT --member m1=127.0.0.1,m2=127.0.0.1");
+        assertThat(config("m1").witness()).isFalse();
+        assertThat(ok("init KIT --backups TMP/store")).contains("Then restart it");
+        assertThat(List.of(config("m1"), config("m2"))).allMatch(ServerConfig::witness);
+
+        kit = parent.resolve("three");
+        ok("init KIT " + THREE + " --backups TMP/other");
+        assertThat(config("m1").witness()).isFalse();
+        ok("init KIT --member m1=127.0.0.1,m2=127.0.0.1");
+        assertThat(List.of(config("m1"), config("m2"))).allMatch(ServerConfig::witness);
+    }
+
+    @Test
+    void leavingMembersGetTheListFirst() {
+        ok("init KIT " + THREE);
+        assertThat(ok("init KIT --member m1=127.0.0.1"))
+                .containsSubsequence("m2/cluster.yaml", "m3/cluster.yaml", "m1/cluster.yaml");
+    }
+
+    @Test
+    void aMemberKeepsItsSettingsAtANewAddress() throws Exception {
+        ok("init KIT --member m1=192.0.2.1");
+        String edited = text("m1/garboard.yaml").replace("192.0.2.1", "192.0.2.7") + "snapshot-count: 5000\n";
+        Files.writeString(kit.resolve("m1/garboard.yaml"), edited);
+        assertThat(changedBy("init KIT --member m1=192.0.2.7"))
+                .containsExactly("admin.env", "cluster.yaml", "m1/cluster.yaml", "m1/peer.pem", "m1/server.pem");
+        assertThat(printed.toString(UTF_8)).contains("m1/* /etc/garboard/");
+    }
+
+    @Test
+    void theRunAfterAKillSaysAllThatIsToDo() throws Exception {
+        ok("init KIT --member m1=192.0.2.1,m2=192.0.2.2,m3=192.0.2.3");
+        String change = "init KIT --member m1=192.0.2.1,m2=192.0.2.2,m4=192.0.2.4";
+        AutoCloseable obstacle = stopAt("m4/kek");
+        assertThat(run(change)).isPositive();
+        obstacle.close();
+        refused("init KIT --member m5=192.0.2.5", "second cluster");
+
+        assertThat(ok(change))
+                .contains(
+                        "m1/cluster.yaml",
+                        "m2/cluster.yaml",
+                        "m3/cluster.yaml",
+                        "m3 leaves",
+                        "m4/*",
+                        "systemctl enable");
+        assertThat(ok(change)).contains("is up to date").doesNotContain("install -");
     }
 
     @Test
     void machinesGetTheirOwnPathsAndCommands() throws Exception {
         assertThat(ok("init KIT --member 007=192.0.2.1 --member m2=DB.invalid"))
                 .contains(
-                        "install -o garboard -g garboard -m 600 007/* /etc/garboard/",
+                        "install -C --backup=numbered -o garboard -g garboard -m 600 007/* /etc/garboard/ && rm -r 007",
                         "systemctl enable --now garboard");
         assertThat(config("007").core().name()).isEqualTo("007");
         assertThat(config("007").dataDir()).isEqualTo(Path.of("/var/lib/garboard"));
@@ -190,7 +311,7 @@ class InitCommandTest {
                 .doesNotContain("skip-client-san");
 
         assertThat(ok("init KIT --member 007=192.0.2.1 --member m2=db.invalid --member m3=2001:db8:0::3"))
-                .contains("Then restart it");
+                .contains("007/cluster.yaml 007/garboard.yaml /etc/garboard/ && rm -r 007", "Then restart it");
         assertThat(text("007/garboard.yaml")).contains("peer-skip-client-san-verification: true");
         assertThat(text("007/cluster.yaml")).contains("m3=https://[2001:db8::3]:2380");
     }
@@ -240,18 +361,21 @@ class InitCommandTest {
                 "ca/peer-1.pem",
                 "ca/state.yaml",
                 "encryption.yaml",
+                "backup.yaml",
                 "cluster.yaml"
             })
     void aLostKeyIsNotReplaced(String name) throws IOException {
         ok("init KIT --backups TMP/store");
         Files.delete(kit.resolve(name));
         refused("init KIT --backups TMP/store", name + " is missing");
+        refused("init KIT", name + " is missing");
     }
 
     @Test
     void aKilledRunIsCompleted() throws IOException {
         Path staging = Files.createDirectories(parent.resolve("." + kit.getFileName() + ".garboard-init/m9"));
         Files.createFile(staging.resolve("garboard.yaml"));
+        Files.createFile(staging.resolveSibling(".garboard-lock"));
         ok("init KIT");
         assertThat(staging.getParent()).doesNotExist();
         Set<String> whole = contents(kit).keySet();
@@ -266,43 +390,55 @@ class InitCommandTest {
 
     @Test
     void aRenewalChangesEveryCertificateButTheAuthorities() throws IOException {
-        ok("init KIT --member m1=192.0.2.1");
+        initStoppedMember();
         assertThat(changedBy("cert renew KIT"))
                 .containsExactly("admin.pem", "apiserver/client.pem", "m1/peer.pem", "m1/server.pem");
-        assertThat(printed.toString(UTF_8)).contains("m1/server.pem m1/peer.pem /etc/garboard/");
+        assertThat(printed.toString(UTF_8)).contains("m1 does not respond", "m1/server.pem m1/peer.pem");
     }
 
     @Test
-    void aRotationRepeatsAStepThatWasKilledAndWaitsForTheRestart() throws IOException {
-        ok("init KIT");
-        String old = text("m1/ca.crt");
-        assertThat(changedBy("cert rotate-ca KIT")).containsExactly("ca/state.yaml", "m1/ca.crt", "m1/peer-ca.crt");
-        Files.writeString(kit.resolve("m1/ca.crt"), old);
-        assertThat(changedBy("cert rotate-ca KIT")).containsExactly("m1/ca.crt");
-        assertThat(printed.toString(UTF_8)).contains("Step 1 of 4");
+    void aRotationRepeatsAStepThatWasKilledAndWaitsForTheRestart() throws Exception {
+        initStoppedMember();
+        refused("cert rotate-ca KIT", "m1 does not respond");
+        killStepAt("m1/peer-ca.crt");
+        assertThat(ok("cert rotate-ca KIT")).contains("Step 1 of 4", "m1/ca.crt m1/peer-ca.crt");
 
-        Files.writeString(kit.resolve("ca/state.yaml"), text("ca/state.yaml").replace("TRUST", "CLIENTS"));
+        killStepAt("ca.crt");
         assertThat(changedBy("cert rotate-ca KIT --clients-restarted"))
-                .containsExactly("admin.pem", "apiserver/ca.crt", "apiserver/client.pem", "ca.crt", "m1/peer.pem");
+                .contains("admin.pem", "apiserver/ca.crt", "apiserver/client.pem", "ca.crt", "m1/peer.pem")
+                .doesNotContain("ca/state.yaml", "m1/server.pem");
         refused("cert rotate-ca KIT", "--clients-restarted");
+
+        advance();
+        killStepAt("apiserver/ca.crt");
+        assertThat(ok("cert rotate-ca KIT")).contains("Step 4 of 4", "Each API server needs");
+        killStepAt("ca/state.yaml");
+        refused("cert rotate-ca KIT", "m1 does not respond");
+    }
+
+    @Test
+    void aMissingCertificateIsNotTheEndOfARotation() throws IOException {
+        initStoppedMember();
+        Files.delete(kit.resolve("apiserver/ca.crt"));
+        refused("cert rotate-ca KIT", "apiserver/ca.crt");
+        assertThat(ok("init KIT")).contains("Each API server needs");
     }
 
     @Test
     void aNewKeyBeginsInTheKit() throws IOException {
-        ok("init KIT " + THREE);
+        initStoppedMember();
         refused("keyring add-local-version --file KIT/m1/kek", "is a member's copy");
-        assertThat(changedBy("keyring add-local-version --file KIT/kek"))
-                .containsExactly("kek", "m1/kek", "m2/kek", "m3/kek");
-        assertThat(printed.toString(UTF_8)).contains("Replace every saved copy");
+        assertThat(changedBy("keyring add-local-version --file KIT/kek")).containsExactly("kek", "m1/kek");
+        assertThat(printed.toString(UTF_8)).contains("newest copy", "Replace every saved copy");
         ok("keyring trim-local --file KIT/kek");
-        assertThat(text("m3/kek.retired")).isEqualTo(text("kek.retired"));
+        assertThat(text("m1/kek.retired")).isEqualTo(text("kek.retired"));
 
-        String id = KeyringCommand.file(kit.resolve("m2/kek")).addVersion();
+        String id = KeyringCommand.file(kit.resolve("m1/kek")).addVersion();
         refused("init KIT", "has a key that");
         String keyring = "{\"epochs\": [{\"provider\": \"local\", \"keyId\": \"" + id + "\"}]}";
         assertThat(KitKeys.lacking(kit.resolve("encryption.yaml"), keyring).orElseThrow())
                 .contains(id);
-        assertThat(KitKeys.lacking(kit.resolve("m2/encryption.yaml"), keyring)).isEmpty();
+        assertThat(KitKeys.lacking(kit.resolve("m1/encryption.yaml"), keyring)).isEmpty();
     }
 
     @Test
@@ -333,5 +469,19 @@ class InitCommandTest {
         refused(preflight, "FAIL  backup store");
         Files.delete(kit.resolve("m1/kek"));
         refused(preflight, "FAIL  flags");
+    }
+
+    @Test
+    void preflightTakesEtcdsFileWithoutDataForAFailedImport() throws IOException {
+        silent.bind(new InetSocketAddress("127.0.0.1", 0));
+        Files.writeString(parent.resolve("etcd.yaml"), """
+                data-dir: %s/mistyped
+                listen-client-urls: http://127.0.0.1:0
+                advertise-client-urls: http://127.0.0.1:2379
+                listen-peer-urls: http://127.0.0.1:0
+                """.formatted(parent));
+        refused(
+                "preflight --config-file TMP/etcd.yaml --endpoints 127.0.0.1:" + silent.getLocalPort(),
+                "FAIL  data directory");
     }
 }

@@ -44,12 +44,12 @@ class InitTest {
         assumeTrue(ControlPlane.isInstalled() && Binaries.isInstalled("minio"), "needs Kubernetes' programs and MinIO");
         try (Minio minio = new Minio(directory.resolve("minio"));
                 KitMachines kit = new KitMachines(directory)) {
-            String printed = kit.await(
+            String printed = kit.expect(
                     minio.variables(),
                     "garboard init prod " + kit.members(3) + " --backups s3://backups/prod",
                     "Wrote");
             kit.install();
-            kit.await("garboard preflight --config-file machines/m1/garboard.yaml", "Ready for the first start");
+            kit.expect("garboard preflight --config-file machines/m1/garboard.yaml", "Ready for the first start");
             kit.start();
             kit.awaitVoters();
             List<String> flags = printed.lines()
@@ -62,11 +62,11 @@ class InitTest {
                 Thread writer = new Thread(() -> write(plane), "writer");
                 writer.start();
                 try {
-                    kit.await("garboard cert renew prod", "Nothing needs a restart");
+                    kit.expect("garboard cert renew prod", "Nothing needs a restart");
                     kit.install();
                     rotateAuthorities(kit, plane);
                     rotateKeys(kit);
-                    kit.await("garboard init prod " + kit.members(5), "Start m5");
+                    kit.expect("garboard init prod " + kit.members(5), "Start m5");
                     kit.install();
                     kit.start();
                     kit.awaitVoters();
@@ -82,8 +82,8 @@ class InitTest {
                         .contains("another cluster's backups");
 
                 kit.loseAll();
-                kit.await("garboard backup verify", "can be restored");
-                kit.await("garboard snapshot export plain.db", "everything in clear");
+                kit.expect("garboard backup verify", "can be restored");
+                kit.expect("garboard snapshot export plain.db", "everything in clear");
                 kit.install();
                 kit.start();
                 kit.awaitVoters();
@@ -100,11 +100,11 @@ class InitTest {
 
     private void rotateAuthorities(KitMachines kit, ControlPlane plane) throws Exception {
         Path oldAdmin = Files.copy(directory.resolve("prod/admin.pem"), directory.resolve("old.pem"));
-        kit.await(ROTATE, "Step 1");
+        kit.expect(ROTATE, "Step 1");
         kit.install("m1", "m2");
         assertThat(kit.run(ROTATE).err()).contains("m3 has not loaded ca.crt and peer-ca.crt");
         kit.install();
-        kit.await(ROTATE, "Step 2");
+        kit.expect(ROTATE, "Step 2");
         assertThat(kit.run(ROTATE + " --clients-restarted").err()).contains("m1 has not loaded peer.pem");
         kit.install();
         assertThat(kit.run(ROTATE).err()).contains("Restart each API server");
@@ -114,9 +114,9 @@ class InitTest {
         } finally {
             apiServer.unlock();
         }
-        kit.await(ROTATE + " --clients-restarted", "Step 3");
+        kit.expect(ROTATE + " --clients-restarted", "Step 3");
         kit.install();
-        kit.await(ROTATE, "Step 4");
+        kit.expect(ROTATE, "Step 4");
         assertThat(kit.run("garboard status --cert " + oldAdmin + " --key " + oldAdmin)
                         .exitCode())
                 .isOne();
@@ -125,8 +125,8 @@ class InitTest {
     private void rotateKeys(KitMachines kit) throws Exception {
         Path kek = directory.resolve("prod/kek");
         String old = Files.readString(kek);
-        kit.await("garboard keyring add-local-version --file prod/kek", "Replace every saved copy");
-        kit.await("garboard keyring add-local-version --file prod/backup.key", "Replace every saved copy");
+        kit.expect("garboard keyring add-local-version --file prod/kek", "Replace every saved copy");
+        kit.expect("garboard keyring add-local-version --file prod/backup.key", "Replace every saved copy");
         kit.install();
         kit.await("garboard keyring rotate-kek", "k2-");
 
@@ -137,7 +137,7 @@ class InitTest {
             return status.exitCode() == 3 && status.out().contains("OUT OF DATE");
         });
         kit.await("garboard backup now", "saved");
-        assertThat(kit.run("garboard backup verify").err()).contains("cannot restore new backups");
+        assertThat(kit.run("garboard backup verify").err()).contains("does not hold key k2-");
         Files.writeString(kek, current);
     }
 

@@ -1,6 +1,7 @@
 package io.garboard.conformance.kubernetes;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.io.MoreFiles;
 import com.google.common.io.RecursiveDeleteOption;
@@ -63,18 +64,25 @@ final class KitMachines implements AutoCloseable {
         return run(Map.of(), command);
     }
 
-    /** Repeats a command until it succeeds and prints {@code text}, and returns its output. */
-    String await(Map<String, String> variables, String command, String text) {
-        Result[] last = {new Result(0, "", "")};
-        Await.until(PATIENCE, () -> command + ": " + last[0] + logs(), () -> {
-            last[0] = run(variables, command);
-            return last[0].exitCode() == 0 && last[0].out().contains(text);
-        });
-        return last[0].out();
+    /** Runs a command once, which must succeed and print {@code text}, and returns its output. */
+    String expect(Map<String, String> variables, String command, String text) throws IOException, InterruptedException {
+        Result result = run(variables, command);
+        assertThat(result.exitCode()).as(() -> command + ": " + result + logs()).isZero();
+        assertThat(result.out()).contains(text);
+        return result.out();
     }
 
-    String await(String command, String text) {
-        return await(Map.of(), command, text);
+    void expect(String command, String text) throws IOException, InterruptedException {
+        expect(Map.of(), command, text);
+    }
+
+    /** Repeats a command until it succeeds and prints {@code text}. Only for commands that can safely be repeated. */
+    void await(String command, String text) {
+        Result[] last = {new Result(0, "", "")};
+        Await.until(PATIENCE, () -> command + ": " + last[0] + logs(), () -> {
+            last[0] = run(command);
+            return last[0].exitCode() == 0 && last[0].out().contains(text);
+        });
     }
 
     /** Returns the flags of {@code init} for the members m1 to m{@code count}. */
@@ -119,7 +127,7 @@ final class KitMachines implements AutoCloseable {
     }
 
     void awaitVoters() {
-        await("garboard status", "with " + ports.size() + " voters");
+        await("garboard status", "with " + ports.size() + " voter");
     }
 
     /** Kills the members, and deletes their machines. */
