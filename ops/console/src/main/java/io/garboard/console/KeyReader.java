@@ -47,7 +47,8 @@ public final class KeyReader {
                     ? null
                     : KeyValue.parseFrom(response.getKvs(0)).getKey();
         };
-        return configured.and(ControlPlanes.find(first, CONTROL_PLANES_MAX).toArray(String[]::new));
+        return configured.and(
+                ControlPlanes.find(first, CONTROL_PLANES_MAX).prefixes().toArray(String[]::new));
     }
 
     public RangeResponse read(RangeRequest request) throws IOException, InterruptedException {

@@ -2,7 +2,6 @@ package io.garboard.server.command;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.fasterxml.jackson.databind.node.POJONode;
 import com.github.difflib.DiffUtils;
 import com.github.difflib.UnifiedDiffUtils;
 import com.github.difflib.algorithm.myers.MyersDiffWithLinearSpace;
@@ -11,55 +10,17 @@ import io.garboard.kubernetes.ObjectText;
 import io.garboard.undelete.history.Change;
 import io.garboard.undelete.history.Difference;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
-import java.util.Locale;
-import org.jspecify.annotations.Nullable;
 
-/** Says what a change did to an object: in a line, as JSON, or as a unified diff. */
+/** Says what a change did to an object: as JSON, or as a unified diff. */
 final class ChangeText {
-    private static final int SHOWN_MAX = 6;
-    private static final int VALUE_CHARS_MAX = 60;
     private static final int CONTEXT_LINES = 3;
 
     private ChangeText() {}
 
-    static String summary(Change change) {
-        List<String> parts = new ArrayList<>(change.details());
-        change.fields().stream()
-                .sorted(Comparator.comparing(Difference::isStatus))
-                .limit(SHOWN_MAX)
-                .forEach(field -> parts.add(field.path() + ": " + describe(field)));
-        if (change.fields().size() > SHOWN_MAX) {
-            parts.add((change.fields().size() - SHOWN_MAX) + " more");
-        }
-        return String.join(", ", parts);
-    }
-
-    private static String describe(Difference field) {
-        String before = shortText(field.before());
-        String after = shortText(field.after());
-        if (field.type() != Difference.Type.CHANGED) {
-            return (typeOf(field) + " " + before + after).stripTrailing();
-        }
-        return before.isEmpty() || after.isEmpty() ? typeOf(field) : before + " -> " + after;
-    }
-
-    /** Returns an empty string for a value that is absent, hidden or long. */
-    private static String shortText(@Nullable Object value) {
-        String text = value == null
-                ? ""
-                : value instanceof String plain && !plain.isEmpty() ? plain : new POJONode(value).toString();
-        return text.length() > VALUE_CHARS_MAX ? "" : text;
-    }
-
-    private static String typeOf(Difference field) {
-        return field.type().name().toLowerCase(Locale.ROOT);
-    }
-
     static void addFields(Change change, ArrayNode json) {
         for (Difference field : change.fields()) {
-            ObjectNode item = json.addObject().put("path", field.path()).put("change", typeOf(field));
+            ObjectNode item = json.addObject().put("path", field.path()).put("change", field.verb());
             if (field.before() != null) {
                 item.putPOJO("old", field.before());
             }

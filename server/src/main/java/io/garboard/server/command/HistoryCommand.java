@@ -7,6 +7,7 @@ import io.garboard.server.launch.ExitCode;
 import io.garboard.undelete.cluster.LiveCluster;
 import io.garboard.undelete.history.Change;
 import io.garboard.undelete.history.ChangeLog;
+import io.garboard.undelete.history.ChangeSummary;
 import io.garboard.undelete.history.Spool;
 import io.garboard.undelete.names.Selection;
 import java.io.IOException;
@@ -158,7 +159,7 @@ final class HistoryCommand implements Callable<Integer> {
                             type,
                             name,
                             change.manager().isEmpty() ? "-" : change.manager(),
-                            ChangeText.summary(change))
+                            ChangeSummary.of(change))
                     .stripTrailing());
             text.lines().forEach(line -> output.line("    " + line));
             List<String> patch =

@@ -1,10 +1,11 @@
 package io.garboard.server.command;
 
 import com.google.protobuf.ByteString;
-import io.garboard.core.service.ControlPlanes;
+import io.garboard.core.service.KubernetesPrefixes;
 import io.garboard.undelete.cluster.KeyRange;
 import io.garboard.undelete.cluster.LiveCluster;
 import io.garboard.undelete.names.KeyText;
+import io.garboard.undelete.names.PrefixChoice;
 import io.garboard.undelete.names.Registry;
 import io.garboard.undelete.names.Resources;
 import io.garboard.undelete.names.Selection;
@@ -70,7 +71,7 @@ final class ObjectFlags {
         ByteString raw = KeyText.parse(prefix != null ? prefix : keys.isEmpty() ? "" : keys.get(0));
         return (cluster, withContents) -> {
             Registry registry =
-                    new Registry(etcdPrefix != null ? etcdPrefix : found(raw, sources.keys(cluster), output));
+                    new Registry(etcdPrefix != null ? etcdPrefix : found(raw, sources.prefixes(cluster), output));
             if (object != null) {
                 Selection named = new Resources(registry, cluster).select(object, within);
                 return withContents ? named.includingContents() : named;
@@ -81,8 +82,12 @@ final class ObjectFlags {
         };
     }
 
-    private String found(ByteString raw, ControlPlanes.Keys<RuntimeException> keys, Output output) throws IOException {
-        PrefixChoice choice = new PrefixChoice(keys, output::note);
-        return byName() ? choice.only() : choice.of(raw);
+    /** Whether names were resolved under a prefix that is neither given nor the default. */
+    boolean isGuess(Registry registry) {
+        return etcdPrefix == null && byName() && !registry.etcdPrefix().equals(KubernetesPrefixes.REGISTRY);
+    }
+
+    private String found(ByteString raw, PrefixChoice choice, Output output) throws IOException {
+        return byName() ? choice.only(output::note) : choice.of(raw);
     }
 }

@@ -1,6 +1,5 @@
 package io.garboard.server.command;
 
-import com.google.common.collect.Iterables;
 import com.google.protobuf.ByteString;
 import io.garboard.backup.AmbiguousRestoreException;
 import io.garboard.backup.Catalog;
@@ -18,6 +17,7 @@ import io.garboard.undelete.cluster.LiveCluster;
 import io.garboard.undelete.history.Segment;
 import io.garboard.undelete.history.Sources;
 import io.garboard.undelete.history.Spool;
+import io.garboard.undelete.names.PrefixChoice;
 import io.garboard.undelete.names.Selection;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -78,22 +78,23 @@ final class SourceFlags implements AutoCloseable {
         return snapshot == null && !backups.choosesLineage();
     }
 
-    /** Returns the keys in which to look for control planes. A chosen lineage has none, as it needs no cluster. */
-    ControlPlanes.Keys<RuntimeException> keys(LiveCluster cluster) throws IOException {
+    /** Returns the search for the control plane. It finds none in a chosen lineage, as it needs no cluster. */
+    PrefixChoice prefixes(LiveCluster cluster) throws IOException {
         if (isOwnPast()) {
-            return (start, end) -> cluster.firstKey(new KeyRange(start, end), 0);
+            return PrefixChoice.in(cluster);
         }
         NavigableSet<ByteString> namespaces = new TreeSet<>(KeyRange.ORDER);
         if (snapshot != null) {
             try (SavedState state = SavedState.open(snapshot, skipHash, tempDir)) {
-                var unused = KeyHistory.scan(
-                        state,
-                        0,
-                        key -> key.toStringUtf8().contains(ControlPlanes.NAMESPACES),
-                        row -> namespaces.add(row.getKey()));
+                var unused =
+                        KeyHistory.scan(state, 0, key -> key.toStringUtf8().contains(ControlPlanes.NAMESPACES), row -> {
+                            if (PrefixChoice.isNamespace(row.getValue())) {
+                                namespaces.add(row.getKey());
+                            }
+                        });
             }
         }
-        return (start, end) -> Iterables.getFirst(namespaces.subSet(start, end), null);
+        return PrefixChoice.among(namespaces);
     }
 
     Spool spool() {

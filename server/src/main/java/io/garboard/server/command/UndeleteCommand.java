@@ -95,6 +95,11 @@ final class UndeleteCommand implements Callable<Integer> {
                 Spool spool = opened.spool()) {
             LiveCluster cluster = new LiveCluster(client::services, member.requestSeconds());
             Selection selection = selector.select(cluster, true);
+            if (yes && !dryRun && objects.isGuess(selection.registry())) {
+                throw new IOException("nothing was written, since --yes does not confirm a control plane that was only"
+                        + " found. If it is the right one, give --etcd-prefix "
+                        + selection.registry().etcdPrefix());
+            }
             boolean withProxyValues = ProxyBypass.ruleOut(cluster);
             long began = cluster.header(selection.someKey()).getRevision();
             PastState past;

@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.google.protobuf.ByteString;
+import io.garboard.etcd.mvcc.KeyValue;
 import io.garboard.undelete.history.Change;
+import io.garboard.undelete.history.ChangeSummary;
 import io.garboard.undelete.history.Difference;
 import io.garboard.undelete.history.Difference.Type;
 import java.util.List;
@@ -29,7 +31,8 @@ class ChangeTextTest {
                 List.of(),
                 List.of(fields),
                 object(1),
-                object(2));
+                object(2),
+                KeyValue.getDefaultInstance());
     }
 
     @Test
@@ -40,7 +43,7 @@ class ChangeTextTest {
                 new Difference("long", Type.REMOVED, "x".repeat(100), null),
                 new Difference("data.password", Type.CHANGED, null, null));
 
-        assertThat(ChangeText.summary(change))
+        assertThat(ChangeSummary.of(change))
                 .isEqualTo(
                         "env[0]: added {\"name\":\"DEBUG\"}, long: removed, data.password: changed, status.ready: 1 -> 2");
     }

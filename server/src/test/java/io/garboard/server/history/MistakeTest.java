@@ -93,7 +93,7 @@ class MistakeTest {
                                 .plan(done -> {}),
                         done -> {});
         return alternatives.of(plan).stream()
-                .map(choice -> choice.command().replace("garboard undelete ", ""))
+                .map(choice -> choice.command().replaceFirst("garboard undelete (.*) --etcd-prefix /registry ", "$1 "))
                 .toList();
     }
 

@@ -16,8 +16,9 @@ public final class ControlPlanes {
     public static final String NAMESPACES = "/namespaces/";
 
     private static final int SEGMENTS_MAX = 3;
-    /** Limits the search in a store with many keys that are not Kubernetes'. */
-    private static final int MISSES_MAX = 200;
+    // These limit the search in a store with many keys that are not Kubernetes'.
+    private static final int MISSES_PER_PARENT_MAX = 200;
+    private static final int MISSES_MAX = 1_000;
 
     private ControlPlanes() {}
 
@@ -26,18 +27,32 @@ public final class ControlPlanes {
     public interface Keys<E extends Exception> {
         @Nullable
         ByteString first(ByteString start, ByteString end) throws IOException, E;
+
+        /** Whether the range of a prefix's namespaces has one. By default any key counts, whatever its value. */
+        default boolean hasNamespace(ByteString start, ByteString end) throws IOException, E {
+            return first(start, end) != null;
+        }
     }
 
+    /**
+     * The result of a search.
+     *
+     * @param isComplete false if it has stopped at a limit, so that there may be more control planes
+     */
+    public record Found(List<String> prefixes, boolean isComplete) {}
+
     /** Returns up to {@code limit} prefixes without a final slash, those with fewer segments first. */
-    public static <E extends Exception> List<String> find(Keys<E> keys, int limit) throws IOException, E {
+    public static <E extends Exception> Found find(Keys<E> keys, int limit) throws IOException, E {
         List<String> found = new ArrayList<>();
         Deque<String> parents = new ArrayDeque<>(List.of(""));
         int misses = 0;
+        boolean isComplete = true;
         while (!parents.isEmpty()) {
             String parent = parents.remove();
             ByteString end = Ranges.prefixEnd(bytes(parent + "/"));
             ByteString key = keys.first(bytes(parent + "/"), end);
-            while (key != null && found.size() < limit && misses < MISSES_MAX) {
+            int missesMax = Math.min(MISSES_MAX, misses + MISSES_PER_PARENT_MAX);
+            while (key != null && found.size() < limit && misses < missesMax) {
                 String text = key.toString(StandardCharsets.ISO_8859_1);
                 int slash = text.indexOf('/', parent.length() + 1);
                 String child = slash < 0 ? "" : text.substring(0, slash);
@@ -45,14 +60,15 @@ public final class ControlPlanes {
                     found.add(child);
                 } else {
                     misses++;
-                    if (isPrefix(child)) {
+                    if (isPrefix(child) && isPrefix(child + "/deeper")) {
                         parents.add(child);
                     }
                 }
                 key = keys.first(slash < 0 ? bytes(text + "\0") : Ranges.prefixEnd(bytes(child + "/")), end);
             }
+            isComplete &= key == null;
         }
-        return found;
+        return new Found(found, isComplete);
     }
 
     /** Returns the prefix of the control plane that the key belongs to. */
@@ -68,9 +84,9 @@ public final class ControlPlanes {
         return Optional.empty();
     }
 
-    public static <E extends Exception> boolean exists(Keys<E> keys, String prefix) throws IOException, E {
+    private static <E extends Exception> boolean exists(Keys<E> keys, String prefix) throws IOException, E {
         ByteString namespaces = bytes(prefix + NAMESPACES);
-        return keys.first(namespaces, Ranges.prefixEnd(namespaces)) != null;
+        return keys.hasNamespace(namespaces, Ranges.prefixEnd(namespaces));
     }
 
     private static boolean isPrefix(String path) {

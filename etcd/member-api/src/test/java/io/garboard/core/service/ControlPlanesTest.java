@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import java.io.IOException;
+import java.util.List;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -34,8 +35,9 @@ class ControlPlanesTest {
                 "/*/namespaces/shop",
                 "compact_rev_key"));
 
-        assertThat(ControlPlanes.find(keys, 10)).containsExactly("/a-b", "/a", "/registry/tenant");
-        assertThat(ControlPlanes.find(keys, 1)).hasSize(1);
+        assertThat(ControlPlanes.find(keys, 10))
+                .isEqualTo(new ControlPlanes.Found(List.of("/a-b", "/a", "/registry/tenant"), true));
+        assertThat(ControlPlanes.find(keys, 1)).isEqualTo(new ControlPlanes.Found(List.of("/a-b"), false));
         assertThat(ControlPlanes.containing(keys, ByteString.copyFromUtf8("/a/configmaps/namespaces/one")))
                 .contains("/a");
         assertThat(ControlPlanes.containing(keys, ByteString.copyFromUtf8("/app/settings/one")))
@@ -43,11 +45,20 @@ class ControlPlanesTest {
     }
 
     @Test
+    void manyOtherKeysInOnePlaceDoNotHideAControlPlaneInAnother() throws IOException {
+        store(IntStream.range(0, 1_000).mapToObj(i -> "/app/" + i));
+        store(Stream.of("/b/namespaces/default", "/clusters/x/namespaces/default"));
+
+        assertThat(ControlPlanes.find(keys, 10))
+                .isEqualTo(new ControlPlanes.Found(List.of("/b", "/clusters/x"), false));
+    }
+
+    @Test
     void otherKeysCostABoundedNumberOfRequests() throws IOException {
         store(IntStream.range(0, 10_000).mapToObj(i -> "/app/" + i + "/value"));
         store(IntStream.range(0, 300).mapToObj(i -> "/tenant-" + i + "/namespaces/default"));
 
-        assertThat(ControlPlanes.find(keys, 1_000)).hasSize(300);
-        assertThat(requests).isLessThan(1_300);
+        assertThat(ControlPlanes.find(keys, 1_000).prefixes()).hasSize(300);
+        assertThat(requests).isLessThan(1_500);
     }
 }

@@ -20,6 +20,8 @@ import io.garboard.etcd.wire.RangeResponse;
 import io.garboard.etcd.wire.TxnResponse;
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -33,6 +35,7 @@ public final class LiveCluster {
 
     private final Connection connection;
     private final long timeoutSeconds;
+    private final boolean isSerializable;
 
     /** Receives each key-value pair, and returns whether to continue. */
     public interface Visitor {
@@ -49,8 +52,18 @@ public final class LiveCluster {
     }
 
     public LiveCluster(Connection connection, long timeoutSeconds) {
+        this(connection, timeoutSeconds, false);
+    }
+
+    private LiveCluster(Connection connection, long timeoutSeconds, boolean isSerializable) {
         this.connection = connection;
         this.timeoutSeconds = timeoutSeconds;
+        this.isSerializable = isSerializable;
+    }
+
+    /** Reads what one member has, which needs no quorum and may be stale. Not for planning writes. */
+    public static LiveCluster asSeenBy(Member member, long timeoutSeconds) {
+        return new LiveCluster(() -> member, timeoutSeconds, true);
     }
 
     private Member member() throws IOException {
@@ -76,8 +89,36 @@ public final class LiveCluster {
         return row == null ? null : row.getKey();
     }
 
+    /** Like {@link #firstKey}, with the value. */
+    public @Nullable KeyValue firstRow(KeyRange range, long revision) throws IOException {
+        return first(range.request(revision).setLimit(1));
+    }
+
+    /** Returns any version in the range that the cluster still has and the user may read, or null. */
+    public @Nullable KeyValue anyVersion(KeyRange range) throws IOException {
+        List<KeyValue> found = new ArrayList<>();
+        Visitor first = row -> row.getValue().isEmpty() || !found.add(row);
+        try {
+            forEach(range, 0, first);
+            if (found.isEmpty()) {
+                long last = header(range.start()).getRevision();
+                long oldest = oldestRevision(range.start(), last);
+                forEach(range, oldest, first);
+                if (found.isEmpty()) {
+                    replay(range, oldest, last, first);
+                }
+            }
+        } catch (IOException e) {
+            if (!is(EtcdError.PERMISSION_DENIED, e) && !is(EtcdError.COMPACTED, e)) {
+                throw e;
+            }
+        }
+        return found.isEmpty() ? null : found.get(0);
+    }
+
     private RangeResponse range(RangeRequest.Builder request) throws IOException {
-        return send(member().kv()::range, request.build());
+        return send(
+                member().kv()::range, request.setSerializable(isSerializable).build());
     }
 
     private @Nullable KeyValue first(RangeRequest.Builder request) throws IOException {

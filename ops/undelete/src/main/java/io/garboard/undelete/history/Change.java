@@ -1,6 +1,7 @@
 package io.garboard.undelete.history;
 
 import com.google.protobuf.ByteString;
+import io.garboard.etcd.mvcc.KeyValue;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -15,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param fields what changed, never with a Secret's values
  * @param previous the value before an update or a deletion; empty if it is unknown, and as {@code value} is
  * @param value empty for a deletion, a Secret, or a value that is not a Kubernetes object
+ * @param stored the row itself, <b>even a Secret's</b>; empty for a deletion
  */
 public record Change(
         ByteString key,
@@ -26,16 +28,28 @@ public record Change(
         List<String> details,
         List<Difference> fields,
         ByteString previous,
-        ByteString value) {
+        ByteString value,
+        KeyValue stored) {
 
     static Change deletion(
             ByteString key, long revision, @Nullable Instant time, List<String> details, ByteString previous) {
-        return new Change(key, revision, Type.DELETED, time, false, "", details, List.of(), previous, ByteString.EMPTY);
+        return new Change(
+                key,
+                revision,
+                Type.DELETED,
+                time,
+                false,
+                "",
+                details,
+                List.of(),
+                previous,
+                ByteString.EMPTY,
+                KeyValue.getDefaultInstance());
     }
 
-    /** Whether a controller has only reported on the object, or updated its own records in it. */
+    /** Whether a controller has only reported on the object, or only its or the API server's records have changed. */
     public boolean isStatusOnly() {
-        return type == Type.UPDATED && !fields.isEmpty() && fields.stream().allMatch(Difference::isStatus);
+        return type == Type.UPDATED && details.isEmpty() && fields.stream().allMatch(Difference::isStatus);
     }
 
     public enum Type {

@@ -4,6 +4,7 @@ import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
 import io.garboard.kubernetes.KubernetesObject;
 import io.garboard.undelete.cluster.KeyRange;
+import io.garboard.undelete.cluster.LiveCluster;
 import io.garboard.undelete.names.Selection;
 import java.io.IOException;
 import java.time.Duration;
@@ -22,9 +23,11 @@ public final class ChangeLog implements Segment.Listener {
     /** The age at which a time estimate is stale. The control plane renews its Leases more often than this. */
     private static final Duration CLOCK_AGE_MAX = Duration.ofSeconds(30);
 
+    /** All that is decoded of a kind that is newer than this release. */
+    private static final Set<Object> HEAD = Set.of("apiVersion", "kind", "metadata");
+
     private final Selection selection;
-    private final Spool spool;
-    private final Spool.Part values;
+    private final LastValues values;
     private final Printer printer;
     private final Map<ByteString, Previous> keys = new HashMap<>();
 
@@ -43,25 +46,30 @@ public final class ChangeLog implements Segment.Listener {
     }
 
     /** A key's previous version. {@code intactAt} is the revision before the object became Terminating, or 0. */
-    private record Previous(Spool.Stored version, long intactAt) {}
+    private record Previous(long createRevision, long intactAt) {}
 
-    private ChangeLog(Selection selection, Spool spool, Printer printer) {
+    private ChangeLog(Selection selection, LastValues values, Printer printer) {
         this.selection = selection;
-        this.spool = spool;
-        this.values = spool.newPart(() -> keys.values().stream().map(Previous::version));
+        this.values = values;
         this.printer = printer;
     }
 
     /** Lists the changes in the backups, from the last full one before {@code since}, then in the live cluster. */
     public static void list(Sources sources, Selection selection, Instant since, Spool spool, Printer printer)
             throws IOException {
-        ChangeLog log = new ChangeLog(selection, spool, printer);
+        ChangeLog log = new ChangeLog(selection, new LastValues.Spooled(spool), printer);
         for (Segment segment : Lists.reverse(sources.savedSince(since))) {
             segment.scan(selection, log);
         }
         if (sources.withMember()) {
             new MemberSegment(sources.cluster()).scan(selection, log);
         }
+    }
+
+    /** Lists the changes of one key in the cluster's last revisions, without a temporary file. */
+    public static void listOneKey(LiveCluster cluster, Selection key, long revisionsMax, Printer printer)
+            throws IOException {
+        new MemberSegment(cluster, revisionsMax).scan(key, new ChangeLog(key, new LastValues.InMemory(), printer));
     }
 
     @Override
@@ -106,9 +114,10 @@ public final class ChangeLog implements Segment.Listener {
         reached = Math.max(reached, revision);
     }
 
-    private void closeGap() {
+    private void closeGap() throws IOException {
         for (ByteString key : unconfirmed) {
             if (keys.remove(key) != null) {
+                var unused = values.take(key);
                 List<String> details = List.of("at some revision after " + reached);
                 printer.change(Change.deletion(key, start, null, details, ByteString.EMPTY));
             }
@@ -118,7 +127,7 @@ public final class ChangeLog implements Segment.Listener {
 
     private void deleted(ByteString key, Row row) throws IOException {
         Previous previous = keys.remove(key);
-        ByteString value = previous == null ? ByteString.EMPTY : spool.value(previous.version());
+        ByteString value = values.take(key);
         KubernetesObject head = KubernetesObject.headOf(value);
         List<String> details = List.of();
         if (previous != null && previous.intactAt() > 0) {
@@ -131,9 +140,10 @@ public final class ChangeLog implements Segment.Listener {
 
     private void written(ByteString key, Row row) throws IOException {
         Previous previous = keys.get(key);
-        boolean isUpdate = previous != null
-                && previous.version().createRevision() == row.kv().getCreateRevision();
-        ByteString old = previous != null && isUpdate ? spool.value(previous.version()) : ByteString.EMPTY;
+        boolean isUpdate =
+                previous != null && previous.createRevision() == row.kv().getCreateRevision();
+        ByteString last = values.take(key);
+        ByteString old = isUpdate ? last : ByteString.EMPTY;
         KubernetesObject before = KubernetesObject.of(old);
         KubernetesObject after = KubernetesObject.of(row.kv().getValue());
         Change.Type type = row.kv().getCreateRevision() == row.revision() ? Change.Type.CREATED : Change.Type.EXISTING;
@@ -145,8 +155,8 @@ public final class ChangeLog implements Segment.Listener {
                     ? row.revision() - 1
                     : after.isTerminating() ? previous.intactAt() : 0;
         }
-        keys.put(key, new Previous(values.add(row), intactAt));
-        spool.checkRoomFor(keys.size());
+        keys.put(key, new Previous(row.kv().getCreateRevision(), intactAt));
+        values.put(key, row);
         printer.change(describe(key, row, type, old, before, after));
     }
 
@@ -158,9 +168,19 @@ public final class ChangeLog implements Segment.Listener {
             KubernetesObject before,
             KubernetesObject after) {
         boolean isComparable = before.isObject() && after.isObject();
-        List<String> details = after.isObject()
-                ? List.of()
-                : List.of(row.unreadable().isEmpty() ? row.kv().getValue().size() + " bytes" : row.unreadable());
+        List<Difference> fields = isComparable
+                ? Differences.of(before, after, !isSecret(key, before) && !isSecret(key, after))
+                : List.of();
+        List<String> details = List.of();
+        if (!after.isObject()) {
+            details = List.of(row.unreadable().isEmpty() ? row.kv().getValue().size() + " bytes" : row.unreadable());
+        } else if (type == Change.Type.UPDATED && !isComparable) {
+            details = List.of("cannot be compared with the version before");
+        } else if (type == Change.Type.UPDATED
+                && fields.isEmpty()
+                && HEAD.containsAll(after.fields().keySet())) {
+            details = List.of("no change in what can be decoded");
+        }
         KubernetesObject manager = type == Change.Type.TERMINATING ? KubernetesObject.NONE : manager(before, after);
         Optional<Instant> own = type == Change.Type.TERMINATING
                 ? after.time("metadata", "deletionTimestamp")
@@ -177,11 +197,10 @@ public final class ChangeLog implements Segment.Listener {
                 exact.isPresent(),
                 exact.isPresent() ? manager.text("manager") : "",
                 details,
-                isComparable
-                        ? Differences.of(before, after, !isSecret(key, before) && !isSecret(key, after))
-                        : List.of(),
+                fields,
                 isComparable ? shown(key, before, old) : ByteString.EMPTY,
-                shown(key, after, row.kv().getValue()));
+                shown(key, after, row.kv().getValue()),
+                row.kv());
     }
 
     private boolean isSecret(ByteString key, KubernetesObject object) {

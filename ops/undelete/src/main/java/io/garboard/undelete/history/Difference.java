@@ -1,5 +1,6 @@
 package io.garboard.undelete.history;
 
+import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,6 +20,11 @@ public record Difference(
         ADDED,
         REMOVED,
         CHANGED
+    }
+
+    /** Returns "added", "removed" or "changed". */
+    public String verb() {
+        return type.name().toLowerCase(Locale.ROOT);
     }
 
     /** Whether controllers write the field to report or to keep their own records. */

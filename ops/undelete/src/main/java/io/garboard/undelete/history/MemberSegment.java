@@ -20,9 +20,15 @@ final class MemberSegment implements Segment {
             Pattern.compile("3\\.([0-3]\\.\\d+|4\\.([12]?\\d|30)|5\\.(\\d|1[0-2]))");
 
     private final LiveCluster cluster;
+    private final long revisionsMax;
 
     MemberSegment(LiveCluster cluster) {
+        this(cluster, Long.MAX_VALUE);
+    }
+
+    MemberSegment(LiveCluster cluster, long revisionsMax) {
         this.cluster = cluster;
+        this.revisionsMax = revisionsMax;
     }
 
     @Override
@@ -39,7 +45,7 @@ final class MemberSegment implements Segment {
                             + " or save a snapshot now and give it with --snapshot");
         }
         long last = cluster.header(selection.someKey()).getRevision();
-        long first = cluster.oldestRevision(selection.someKey(), last);
+        long first = Math.max(last - revisionsMax, cluster.oldestRevision(selection.someKey(), last));
         listener.start(first);
         if (listener.isDone()) {
             return;

@@ -22,6 +22,11 @@ public final class Registry {
         root = ByteString.copyFromUtf8(kubernetes.prefixes().get(0));
     }
 
+    /** Returns the prefix without a slash at its end. */
+    public String etcdPrefix() {
+        return root.substring(0, Math.max(1, root.size() - 1)).toStringUtf8();
+    }
+
     public ByteString key(String... segments) {
         return root.concat(ByteString.copyFromUtf8(String.join("/", segments)));
     }

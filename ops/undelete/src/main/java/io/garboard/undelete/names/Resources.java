@@ -78,7 +78,9 @@ public final class Resources {
         Resource stored = stored(Resource.pluralOf(plural), group);
         if (stored != null) {
             return stored;
-        } else if (!group.isEmpty() && isBuiltIn(group) && example(registry.directory(group, plural)) == null) {
+        } else if (!group.isEmpty()
+                && isBuiltIn(group)
+                && cluster.anyVersion(registry.directory(group, plural)) == null) {
             return new Resource(plural, group, "", hasNamespace, plural, List.of());
         } else if (group.contains(".")) {
             return new Resource(plural, group, "", hasNamespace, group + "/" + plural, List.of());
@@ -99,7 +101,8 @@ public final class Resources {
      * @param group empty for any
      */
     private @Nullable Resource stored(String plural, String group) throws IOException {
-        KeyValue row = examples.containsKey(plural) ? examples.get(plural) : example(registry.directory(plural));
+        KeyValue row =
+                examples.containsKey(plural) ? examples.get(plural) : cluster.anyVersion(registry.directory(plural));
         examples.put(plural, row);
         if (row == null) {
             return null;
@@ -109,28 +112,6 @@ public final class Resources {
         return group.isEmpty() || group.equals(groupOf(object))
                 ? new Resource(plural, groupOf(object), object.text("kind"), namespaced, plural, List.of())
                 : null;
-    }
-
-    /** Returns any version in the range that the cluster still has, or null. */
-    private @Nullable KeyValue example(KeyRange range) throws IOException {
-        List<KeyValue> found = new ArrayList<>();
-        LiveCluster.Visitor first = row -> row.getValue().isEmpty() || !found.add(row);
-        try {
-            cluster.forEach(range, 0, first);
-            if (found.isEmpty()) {
-                long last = cluster.header(range.start()).getRevision();
-                long oldest = cluster.oldestRevision(range.start(), last);
-                cluster.forEach(range, oldest, first);
-                if (found.isEmpty()) {
-                    cluster.replay(range, oldest, last, first);
-                }
-            }
-        } catch (IOException e) {
-            if (!LiveCluster.is(EtcdError.PERMISSION_DENIED, e) && !LiveCluster.is(EtcdError.COMPACTED, e)) {
-                throw e;
-            }
-        }
-        return found.isEmpty() ? null : found.get(0);
     }
 
     private static String groupOf(KubernetesObject object) {

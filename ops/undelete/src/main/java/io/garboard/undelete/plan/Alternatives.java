@@ -6,10 +6,9 @@ import io.garboard.kubernetes.KubernetesObject;
 import io.garboard.undelete.cluster.LiveCluster;
 import io.garboard.undelete.history.Deletion;
 import io.garboard.undelete.history.PastState;
-import io.garboard.undelete.names.KeyText;
-import io.garboard.undelete.names.Registry;
 import io.garboard.undelete.names.Resource;
 import io.garboard.undelete.names.Selection;
+import io.garboard.undelete.names.ShellText;
 import java.io.IOException;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -119,17 +118,6 @@ public record Alternatives(Selection selection, PastState past, boolean byName, 
     }
 
     private String command(ByteString key, long revision) {
-        Registry registry = selection.registry();
-        String name = byName && registry.directoryOf(key) != null
-                ? quoted(registry.name(key))
-                : "--key=" + quoted(KeyText.of(key));
-        String root = registry.key().toStringUtf8();
-        return "garboard undelete " + name + (root.equals("/registry/") ? "" : " --etcd-prefix " + quoted(root))
-                + " --to-revision " + revision;
-    }
-
-    /** Quotes a word for the shell, since users paste the command, and object names are untrusted input. */
-    private static String quoted(String word) {
-        return word.matches("[\\w./:-]+") ? word : "'" + word.replace("'", "'\\''") + "'";
+        return ShellText.undelete(selection.registry(), key, byName) + " --to-revision " + revision;
     }
 }
