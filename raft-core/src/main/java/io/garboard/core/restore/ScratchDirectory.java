@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.HashSet;
 import java.util.Set;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,6 +33,7 @@ public final class ScratchDirectory implements Closeable {
 
     private static final Logger LOG = LoggerFactory.getLogger(ScratchDirectory.class);
     private static final String PREFIX = ".garboard-";
+    private static final Pattern NAME = Pattern.compile("\\.garboard-\\d+");
     private static final String FILES = "files";
     private static final String LOCK = "lock";
 
@@ -109,8 +111,12 @@ public final class ScratchDirectory implements Closeable {
     private void deleteAbandoned(Path parent) throws IOException {
         try (DirectoryStream<Path> all = Files.newDirectoryStream(parent, PREFIX + "*")) {
             for (Path other : all) {
-                if (!OWN.contains(name(other)) && isAbandoned(other)) {
-                    delete(other);
+                if (NAME.matcher(name(other)).matches() && !OWN.contains(name(other)) && isAbandoned(other)) {
+                    try {
+                        delete(other);
+                    } catch (IOException e) {
+                        LOG.warn("cannot delete {}, which an earlier command has left: {}", other, e.toString());
+                    }
                 }
             }
         } catch (AccessDeniedException e) {
@@ -146,6 +152,10 @@ public final class ScratchDirectory implements Closeable {
                 lock.close();
             }
             delete(root);
+            if (shell != null) {
+                // The name is free again, so what the shell would delete there could be someone else's.
+                shell.destroyForcibly();
+            }
         } finally {
             synchronized (ScratchDirectory.class) {
                 OWN.remove(name(root));

@@ -106,4 +106,55 @@ class ScratchDirectoryTest {
         assertThat(older).exists();
         assertThat(linked).exists();
     }
+
+    @Test
+    void itLeavesAUsersDirectoryWithASimilarName() throws IOException {
+        Path lock = Files.createFile(
+                Files.createDirectory(parent.resolve(".garboard-notes")).resolve("lock"));
+
+        ScratchDirectory.create(parent).close();
+
+        assertThat(lock).exists();
+    }
+
+    @Test
+    void aLeftoverThatCannotBeDeletedDoesNotFailTheCommand() throws IOException {
+        // Not even root can delete a file by a path that is too long.
+        String deep = ("d".repeat(200) + "/").repeat(12);
+        Path upper = Files.createDirectories(parent.resolve(".garboard-1/files/" + deep));
+        Files.createFile(parent.resolve(".garboard-1/lock"));
+        Files.createDirectories(parent.resolve("lower/" + deep));
+        Files.move(parent.resolve("lower"), upper.resolve("lower"));
+        try (ScratchDirectory scratch = ScratchDirectory.create(parent)) {
+            assertThat(scratch.path()).isEmptyDirectory();
+        } finally {
+            Files.move(upper.resolve("lower"), parent.resolve("lower"));
+        }
+    }
+
+    @Test
+    void aReleasedNameIsNotDeletedAgain() throws Exception {
+        ScratchDirectory scratch = ScratchDirectory.create(parent);
+        String root = String.valueOf(scratch.path().getParent());
+        ProcessHandle shell = ProcessHandle.current()
+                .children()
+                .filter(child -> child.info().commandLine().orElse("").endsWith(root))
+                .findFirst()
+                .orElseThrow();
+        signal("STOP", shell);
+        scratch.close();
+        Files.createDirectories(scratch.path());
+        signal("CONT", shell);
+        shell.onExit().join();
+
+        assertThat(scratch.path()).exists();
+    }
+
+    private static void signal(String name, ProcessHandle process) throws Exception {
+        if (process.isAlive()) {
+            new ProcessBuilder("/bin/sh", "-c", "kill -" + name + " " + process.pid())
+                    .start()
+                    .waitFor();
+        }
+    }
 }

@@ -3,6 +3,7 @@ package io.garboard.server.command;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.garboard.server.wiring.CopyAccess;
 import io.garboard.server.wiring.CopyApiServer;
+import io.garboard.undelete.names.ShellText;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -10,13 +11,16 @@ import java.util.Map;
 /** The environment variables that lead etcdctl, garboard and kubectl to an opened copy, and away from the cluster. */
 final class CopyVariables {
 
-    /** These would log in to the copy as another user, or find the real cluster. */
+    /** These would log in to the copy as another user, or find the real cluster, as kubectl does without its config. */
     private static final List<String> UNSET = List.of(
             "ETCDCTL_USER",
             "ETCDCTL_PASSWORD",
             "ETCDCTL_AUTH_JWT_TOKEN",
             "ETCDCTL_DISCOVERY_SRV",
-            "ETCDCTL_DISCOVERY_SRV_NAME");
+            "ETCDCTL_DISCOVERY_SRV_NAME",
+            "KUBERNETES_MASTER",
+            "KUBERNETES_SERVICE_HOST",
+            "KUBERNETES_SERVICE_PORT");
 
     private final Map<String, String> values = new LinkedHashMap<>();
 
@@ -37,7 +41,7 @@ final class CopyVariables {
     /** Prints commands for a POSIX shell, or one JSON object. */
     void print(Output output) {
         output.line("unset " + String.join(" ", UNSET));
-        values.forEach((name, value) -> output.line("export " + name + "='" + value.replace("'", "'\\''") + "'"));
+        values.forEach((name, value) -> output.line("export " + name + "=" + ShellText.quoted(value)));
         ObjectNode json = Output.object();
         output.json(json.putPOJO("set", values).putPOJO("unset", UNSET));
     }

@@ -95,6 +95,7 @@ final class OpenCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
+        encryptionConfig = backups.encryptionConfig(encryptionConfig);
         RestoreTarget target = check();
         try (StopSignal signal = new StopSignal();
                 CopyAccess access = new CopyAccess(tempDir);
@@ -130,7 +131,7 @@ final class OpenCommand implements Callable<Integer> {
 
     /** Finds the mistakes that would otherwise show only after a long restore. */
     private RestoreTarget check() throws IOException {
-        if (backups.isGiven() == (snapshot != null)) {
+        if (snapshot == null ? !backups.isKnown() : backups.isGiven()) {
             throw output.misuse("give either --backup-config or --snapshot");
         } else if (snapshot != null && (backups.choosesLineage() || point.isGiven())) {
             throw output.misuse("--to, --to-revision, --cluster and --timeline need --backup-config");

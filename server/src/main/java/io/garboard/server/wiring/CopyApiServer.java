@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
@@ -57,11 +58,16 @@ public final class CopyApiServer implements Closeable {
     private static final List<String> DEFAULTS = List.of(
             "--service-cluster-ip-range=10.96.0.0/12",
             "--service-account-issuer=https://kubernetes.default.svc",
-            "--authorization-mode=RBAC",
             "--watch-cache=false",
             "--etcd-compaction-interval=0",
             "--endpoint-reconciler-type=none",
             "--disable-admission-plugins=MutatingAdmissionWebhook,ValidatingAdmissionWebhook");
+
+    /** Flags that add a way to log in, a listener, or a service that the API server calls. */
+    private static final Pattern OPENING_FLAGS = Pattern.compile("--(etcd-servers-overrides|client-ca-file"
+            + "|enable-bootstrap-token-auth|admission-control-config-file|tracing-config-file|debug-socket-path"
+            + "|service-account-signing-endpoint|permit-(address|port)-sharing"
+            + "|(authentication|authorization|oidc|requestheader|audit-webhook|peer)-.*)");
 
     private final CopyAccess access;
     private final String url;
@@ -79,8 +85,10 @@ public final class CopyApiServer implements Closeable {
             String name = flag.replaceFirst("(?s)=.*", "").replace('_', '-');
             if (!name.matches("--.+")) {
                 throw new IOException("--apiserver-flag: give each flag as --NAME=VALUE");
-            } else if (fixedFlags("").containsKey(name) || name.equals("--etcd-servers-overrides")) {
-                throw new IOException("--apiserver-flag: leave out " + name + ", which keeps the copy to itself");
+            } else if (fixedFlags("").containsKey(name)
+                    || OPENING_FLAGS.matcher(name).matches()) {
+                throw new IOException(
+                        "--apiserver-flag: leave out " + name + ", since the copy admits and calls nobody else");
             }
         }
     }
@@ -98,6 +106,7 @@ public final class CopyApiServer implements Closeable {
         flags.put("--tls-cert-file", access.file(CopyAccess.SERVER_CERTIFICATE));
         flags.put("--tls-private-key-file", access.file(CopyAccess.SERVER_KEY));
         flags.put("--anonymous-auth", false);
+        flags.put("--authorization-mode", "RBAC");
         flags.put("--token-auth-file", access.file("tokens"));
         // With a key of its own, the tokens of the real cluster's service accounts are worthless here.
         flags.put("--service-account-key-file", access.file("accounts.key"));

@@ -70,7 +70,8 @@ public final class SnapshotDecryption {
             if (prefix.isEmpty()) {
                 snapshot.copy(target, decryption::rewrite);
             } else {
-                snapshot.copy(target, prefix, decryption::rewrite);
+                OtherTenants others = new OtherTenants(prefix);
+                snapshot.copy(target, prefix, row -> others.refuse(decryption.rewrite(row)));
             }
             // Each value was counted twice: the copy makes two passes, the first to size the file.
             return decryption.decrypted / 2;

@@ -18,6 +18,16 @@ class CopyApiServerTest {
                 "--etcd_servers_overrides=/events#http://127.0.0.1:1",
                 "--egress-selector-config-file=",
                 "--anonymous-auth",
+                "--client-ca-file=ca.crt",
+                "--requestheader-client-ca-file=ca.crt",
+                "--authentication-config=a.yaml",
+                "--enable-bootstrap-token-auth",
+                "--oidc-issuer-url=https://127.0.0.1:1",
+                "--authentication-token-webhook-config-file=a.yaml",
+                "--authorization-config=a.yaml",
+                "--audit-webhook-config-file=a.yaml",
+                "--admission-control-config-file=a.yaml",
+                "--tracing-config-file=a.yaml",
                 "--",
                 "value"
             })

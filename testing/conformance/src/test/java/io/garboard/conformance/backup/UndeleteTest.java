@@ -275,7 +275,10 @@ class UndeleteTest {
                     .contains("spec.size: 1 -> 2", "-  size: 1\n+  size: 2", "1 left out", "deleted")
                     .doesNotContain("status.n");
             assertThat(run(0, flags, "history", "gadgets.new.k8s.io", "--all")).contains("status.n: 1 -> 2");
-            assertThat(run(0, flags, "undelete", "gadgets/g", "--yes")).contains("1 created");
+            assertThat(run(1, flags, "undelete", "gadgets/g", "--yes")).contains("--etcd-prefix /a");
+            assertThat(startTyping("y\n", flags, "undelete", "gadgets/g").waitFor())
+                    .isZero();
+            assertThat(directory.resolve("out")).content().containsSubsequence("looking under /a", "1 created");
 
             put(client, "/b/namespaces/shop", object("Namespace", ""));
             assertThat(run(1, flags, "history", "-n", "shop")).contains("/a, /b", "--etcd-prefix");
@@ -295,6 +298,75 @@ class UndeleteTest {
                     .contains("2020-01-01", "audit log")
                     .doesNotContain("2020-01-03");
         }
+    }
+
+    @Test
+    void theLossOfAWholeControlPlaneDoesNotLeadToAnotherTenant() throws Exception {
+        try (ServerProcess store = ServerProcess.launch(ServerKind.firstUnderTest());
+                EtcdClient client = store.connect()) {
+            List<String> flags = List.of("--endpoints=" + store.endpoint());
+            Etcdctl etcdctl = new Etcdctl(store.endpoint());
+            long before = 0;
+            for (String plane : List.of("/registry", "/b")) {
+                put(client, plane + "/namespaces/shop", object("Namespace", ""));
+                before = put(client, plane + "/configmaps/shop/c", object("ConfigMap", "old"));
+            }
+            put(client, "/b/configmaps/shop/c", object("ConfigMap", "new"));
+            etcdctl.insist("del", "--prefix", "/registry/");
+
+            run(0, flags, "undelete", "-n", "shop", "--to-revision=" + before, "--overwrite", "--yes");
+
+            assertThat(get(etcdctl, "/b/configmaps/shop/c")).contains("new");
+            assertThat(get(etcdctl, "/registry/configmaps/shop/c")).contains("old");
+        }
+    }
+
+    @Test
+    void anApplicationsNamespacesAreNoControlPlane() throws Exception {
+        try (ServerProcess store = ServerProcess.launch(ServerKind.firstUnderTest());
+                EtcdClient client = store.connect()) {
+            put(client, "/app/namespaces/one", "plain");
+            put(client, "/app/settings/one", "plain");
+            new Etcdctl(store.endpoint()).insist("del", "/app/settings/one");
+
+            assertThat(run(0, List.of("--endpoints=" + store.endpoint()), "undelete", "--key=/app/settings/one", "-y"))
+                    .contains("1 created");
+        }
+    }
+
+    @Test
+    void anUpdateOfOnlyTheApiServersRecordsIsFolded() throws Exception {
+        try (ServerProcess store = ServerProcess.launch(ServerKind.firstUnderTest());
+                EtcdClient client = store.connect()) {
+            List<String> flags = List.of("--endpoints=" + store.endpoint(), "--key=k");
+            put(client, "k", "no object");
+            for (int generation = 1; generation <= 2; generation++) {
+                put(client, "k", "{\"kind\":\"T\",\"metadata\":{\"generation\":" + generation + "},\"spec\":1}");
+            }
+
+            assertThat(run(0, flags, "history")).contains("1 left out", "cannot be compared");
+            assertThat(run(0, flags, "history", "--all")).contains("only managedFields or generation");
+        }
+    }
+
+    @Test
+    void anExportRefusesAPrefixWithAnotherTenantBelowIt() throws Exception {
+        String saved = directory.resolve("saved.db").toString();
+        try (ServerProcess store = ServerProcess.launch(ServerKind.firstUnderTest());
+                EtcdClient client = store.connect()) {
+            for (String plane : List.of("/registry", "/registry/tenant", "/clusters/x")) {
+                put(client, plane + "/namespaces/shop", object("Namespace", ""));
+            }
+            put(client, "/clusters/x/configmaps/namespaces/c", object("ConfigMap", ""));
+            new Etcdctl(store.endpoint()).insist("snapshot", "save", saved);
+        }
+        Path target = directory.resolve("tenant.db");
+        List<String> files = List.of(saved, target.toString());
+
+        assertThat(run(1, files, "snapshot", "export", "--prefix=/registry")).contains("/registry/tenant");
+        assertThat(run(1, files, "snapshot", "export", "--prefix=/clusters")).contains("/clusters/x");
+        assertThat(target).doesNotExist();
+        run(0, files, "snapshot", "export", "--prefix=/clusters/x");
     }
 
     /** Each dot stands for Enter. The last row is what yes(1) types, which must not keep the command running. */
