@@ -35,6 +35,10 @@
       <artifactId>kubernetes-objects</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.garboard</groupId>
+      <artifactId>undelete</artifactId>
+    </dependency>
+    <dependency>
       <groupId>org.webjars.npm</groupId>
       <artifactId>d3-hierarchy</artifactId>
       <scope>runtime</scope>

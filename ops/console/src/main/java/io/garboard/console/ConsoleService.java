@@ -1,6 +1,7 @@
 package io.garboard.console;
 
-import io.garboard.console.changes.RecentChanges;
+import io.garboard.console.history.ObjectHistory;
+import io.garboard.console.history.RecentChanges;
 import io.garboard.console.overview.ClusterOverview;
 import io.garboard.console.space.SpaceMonitor;
 import io.garboard.console.traffic.MeteredKv;
@@ -21,14 +22,16 @@ import io.garboard.core.service.KvService;
 import io.garboard.core.service.Member;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.ResponseCallback;
+import io.garboard.core.task.HeapLimit;
 import io.garboard.core.task.ProcessThreads;
+import io.garboard.undelete.cluster.LiveCluster;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 
 /**
  * Serves the requests of the web console and the CLI, which {@code console.proto} describes. With authentication on,
@@ -36,14 +39,22 @@ import java.util.concurrent.TimeUnit;
  */
 public final class ConsoleService implements AutoCloseable {
 
+    /** Bounds a read of the history, which passes over every key's changes. */
+    private static final long REVISIONS_MAX = 200_000;
+
+    private static final long TIMEOUT_SECONDS = 60;
+
     private final Member member;
     private final ScheduledExecutorService thread = ProcessThreads.timer("console");
     private final ScheduledExecutorService counting = ProcessThreads.timer("console");
+    /** A read of the history may take seconds, for which {@code garboard status} must not wait. */
+    private final ScheduledExecutorService history = ProcessThreads.timer("console");
+
     private final TrafficMonitor traffic;
+    private final FoundPrefixes prefixes;
     private final SpaceMonitor space;
     private final ClusterOverview overview;
     private final ObjectHistory objects;
-    /** Confined to {@link #thread}. */
     private final RecentChanges changes;
     /** The running or last read of the cluster overview. Guarded by this. */
     private CompletableFuture<OverviewResponse> pendingOverview =
@@ -58,12 +69,13 @@ public final class ConsoleService implements AutoCloseable {
         this.member = member;
         KubernetesPrefixes kubernetes = configured.andWellKnown();
         KeyReader keys = new KeyReader(member.kv());
-        this.traffic = new TrafficMonitor(kubernetes, clock, System::nanoTime);
+        this.traffic = new TrafficMonitor(clock, System::nanoTime);
+        this.prefixes = new FoundPrefixes(keys, kubernetes, clock);
         this.space = new SpaceMonitor(keys, kubernetes, member.metrics(), clock, counting);
         this.overview = overview;
-        this.objects = new ObjectHistory(keys, new Deletions(member.watch(), member.metrics()), kubernetes);
-        this.changes = new RecentChanges(member.watch(), clock);
-        var unused = thread.scheduleWithFixedDelay(changes::sweep, 1, 1, TimeUnit.MINUTES);
+        LiveCluster own = LiveCluster.asSeenBy(member, TIMEOUT_SECONDS);
+        this.objects = new ObjectHistory(own, kubernetes, REVISIONS_MAX, HeapLimit.CONSOLE_HISTORY.value());
+        this.changes = new RecentChanges(own, REVISIONS_MAX);
     }
 
     /** Wraps a KV service so that its requests are counted while a client polls {@link #traffic}. */
@@ -80,7 +92,7 @@ public final class ConsoleService implements AutoCloseable {
 
     public void traffic(RequestContext context, TrafficRequest request, ResponseCallback<TrafficResponse> callback) {
         if (permits(context, callback)) {
-            respond(submit(traffic::poll), callback);
+            respond(submit(thread, () -> traffic.poll(prefixes.get())), callback);
         }
     }
 
@@ -96,20 +108,20 @@ public final class ConsoleService implements AutoCloseable {
 
     public void object(RequestContext context, ObjectRequest request, ResponseCallback<ObjectResponse> callback) {
         if (permits(context, callback)) {
-            respond(submit(() -> objects.of(request.getKey())), callback);
+            respond(submit(history, () -> objects.of(request.getKey())), callback);
         }
     }
 
     public void changes(RequestContext context, ChangesRequest request, ResponseCallback<ChangesResponse> callback) {
         if (permits(context, callback)) {
-            respond(submit(() -> changes.poll(request.getPrefix())), callback);
+            respond(submit(history, () -> changes.of(request)), callback);
         }
     }
 
     /** Reads the cluster overview. That may take seconds, so concurrent callers share one read. */
     private synchronized CompletableFuture<OverviewResponse> sharedOverview() {
         if (pendingOverview.isDone()) {
-            pendingOverview = submit(overview::read);
+            pendingOverview = submit(thread, overview::read);
         }
         return pendingOverview;
     }
@@ -122,10 +134,10 @@ public final class ConsoleService implements AutoCloseable {
         return refusal == null;
     }
 
-    private <T> CompletableFuture<T> submit(Callable<T> task) {
+    private static <T> CompletableFuture<T> submit(Executor executor, Callable<T> task) {
         CompletableFuture<T> outcome = new CompletableFuture<>();
         try {
-            thread.execute(() -> {
+            executor.execute(() -> {
                 try {
                     outcome.complete(task.call());
                 } catch (Throwable e) {
@@ -158,7 +170,7 @@ public final class ConsoleService implements AutoCloseable {
 
     @Override
     public void close() {
-        thread.execute(changes::close);
+        history.shutdownNow();
         thread.shutdown();
         counting.shutdownNow();
     }

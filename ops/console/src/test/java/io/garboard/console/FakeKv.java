@@ -30,9 +30,6 @@ public final class FakeKv implements KvService {
     public final NavigableMap<ByteString, KeyValue> rows =
             new TreeMap<>(ByteString.unsignedLexicographicalComparator());
 
-    /** The revision of the only row's deletion, from which on reads find nothing; 0 if it still exists. */
-    public long deletedAt;
-
     /** If set, reads into a buffer fail with it. */
     public volatile @Nullable EtcdError failure;
 
@@ -70,14 +67,7 @@ public final class FakeKv implements KvService {
         callback.succeed(answer(request, buffer));
     }
 
-    private boolean existsAt(long revision) {
-        return revision >= rows.firstEntry().getValue().getModRevision() && revision < deletedAt;
-    }
-
     private RangeResponse answer(RangeRequest request, @Nullable ResponseBuffer buffer) {
-        if (deletedAt > 0 && !existsAt(request.getRevision())) {
-            return RangeResponse.getDefaultInstance();
-        }
         Collection<KeyValue> found = request.getRangeEnd().isEmpty()
                 ? rows.subMap(request.getKey(), true, request.getKey(), true).values()
                 : request.getRangeEnd().equals(KeyReader.ALL)

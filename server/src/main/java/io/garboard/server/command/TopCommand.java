@@ -72,11 +72,18 @@ final class TopCommand implements Callable<Integer> {
 
         out.printf(Locale.ROOT, "%.0f requests a second%n", requests(traffic) / seconds);
         TextTable table = new TextTable().add("OPERATION", "RESOURCE", "NAMESPACE", "CLIENT", "REQUESTS/S", "MEAN MS");
+        boolean isShared = traffic.getFlowsList().stream()
+                        .map(Flow::getControlPlane)
+                        .filter(prefix -> !prefix.isEmpty())
+                        .distinct()
+                        .count()
+                > 1;
         traffic.getFlowsList().stream()
                 .limit(lines)
                 .forEach(flow -> table.add(
                         flow.getOperation(),
-                        flow.getResource().isEmpty() ? "-" : flow.getResource(),
+                        (isShared && !flow.getControlPlane().isEmpty() ? flow.getControlPlane() + "/" : "")
+                                + (flow.getResource().isEmpty() ? "-" : flow.getResource()),
                         flow.getNamespace().isEmpty() ? "-" : flow.getNamespace(),
                         flow.getClient(),
                         new TextTable.Figure("%.1f", flow.getRequests() / seconds),
@@ -95,6 +102,7 @@ final class TopCommand implements Callable<Integer> {
         ArrayNode flows = json.putArray("flows");
         traffic.getFlowsList().stream().limit(lines).forEach(flow -> flows.addObject()
                 .put("operation", flow.getOperation())
+                .put("controlPlane", flow.getControlPlane())
                 .put("resource", flow.getResource())
                 .put("namespace", flow.getNamespace())
                 .put("client", flow.getClient())

@@ -62,6 +62,7 @@ public final class TrafficMonitor {
                     : kubernetes.parseDirectory(directory);
             return Flow.newBuilder()
                     .setOperation(operation)
+                    .setControlPlane(key.controlPlane())
                     .setResource(key.resource())
                     .setNamespace(key.namespace())
                     .setClient(client(caller))
@@ -82,6 +83,7 @@ public final class TrafficMonitor {
             return SlowRequest.newBuilder()
                     .setTimeMillis(timeMillis)
                     .setOperation(flow.getOperation())
+                    .setControlPlane(flow.getControlPlane())
                     .setResource(flow.getResource())
                     .setNamespace(flow.getNamespace())
                     .setClient(flow.getClient())
@@ -102,7 +104,6 @@ public final class TrafficMonitor {
         }
     }
 
-    private final KubernetesPrefixes kubernetes;
     private final InstantSource clock;
     private final LongSupplier nanoClock;
     /** The most recent slow requests among the sampled ones, newest first. Guarded by itself. */
@@ -115,8 +116,7 @@ public final class TrafficMonitor {
     /** The traffic of the last completed period. Guarded by this. */
     private TrafficResponse last = TrafficResponse.getDefaultInstance();
 
-    public TrafficMonitor(KubernetesPrefixes kubernetes, InstantSource clock, LongSupplier nanoClock) {
-        this.kubernetes = kubernetes;
+    public TrafficMonitor(InstantSource clock, LongSupplier nanoClock) {
         this.clock = clock;
         this.nanoClock = nanoClock;
     }
@@ -174,7 +174,7 @@ public final class TrafficMonitor {
     }
 
     /** Returns the traffic of the last completed period. The first call starts the counting, and has no flows. */
-    public synchronized TrafficResponse poll() {
+    public synchronized TrafficResponse poll(KubernetesPrefixes kubernetes) {
         long now = nanoTime();
         lastPollNanos = now;
         Period counted = current;
@@ -186,7 +186,7 @@ public final class TrafficMonitor {
             current = Period.from(now, (int) (1 + perSecond / SAMPLES_PER_SECOND));
             last = TrafficResponse.newBuilder()
                     .setPeriodMillis(TimeUnit.NANOSECONDS.toMillis(now - counted.startNanos))
-                    .addAllFlows(flows(counted))
+                    .addAllFlows(flows(counted, kubernetes))
                     .build();
         }
         synchronized (slow) {
@@ -199,7 +199,7 @@ public final class TrafficMonitor {
     }
 
     /** Returns the busiest flows, and the sum of all others for each operation. */
-    private List<Flow> flows(Period period) {
+    private List<Flow> flows(Period period, KubernetesPrefixes kubernetes) {
         Map<Flow, Flow.Builder> flows = new HashMap<>();
         period.sums.forEach((flowKey, sum) -> add(
                 flows, flowKey.named(kubernetes), sum.requests.sum(), TimeUnit.NANOSECONDS.toMicros(sum.nanos.sum())));

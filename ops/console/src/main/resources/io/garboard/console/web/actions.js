@@ -1,7 +1,8 @@
 // The Actions view: runs a maintenance operation after a confirmation, and shows the equivalent command.
-import { ask } from './api.js';
+import { Refused, ask } from './api.js';
 import { COMMANDS, nameOf } from './commands.js';
 import { html, renew } from './dom.js';
+import { bytes } from './format.js';
 
 const PATIENCE_MILLIS = 3_600_000; // a large store takes many minutes to defragment or back up
 
@@ -81,26 +82,40 @@ function card(action, confirm, refresh) {
 
   async function act(event) {
     event.preventDefault();
-    if (action.revision && !edited) {
-      await refresh().catch(() => {}); // the action itself reports a member that is down
-    }
-    const value = field?.value;
-    if (underWay || !(await confirm(action.effect(value, members), action.command(value)))) {
+    if (underWay) {
       return;
     }
     underWay = true;
-    outcome.textContent = 'Running…';
     try {
+      if (action.freesSpace) {
+        await refresh(); // for the current revision and size
+      }
+      const value = field?.value;
+      if (!(await confirm(action.effect(value, members), action.command(value)))) {
+        return;
+      }
+      const before = size();
+      outcome.textContent = 'Running…';
       const answer = await ask(action.path, action.body?.(value), PATIENCE_MILLIS);
       const told = typeof answer === 'string' ? answer : answer.value;
       outcome.textContent = told ? `Done: ${told}` : 'Done.';
       edited = false;
-      refresh().catch(() => {}); // the action has succeeded even if the refresh fails
+      refresh()
+        .then(() => action.freesSpace && outcome.append(` Before: ${before}. Now: ${size()}.`))
+        .catch(() => {}); // the action has succeeded even if the refresh fails
     } catch (error) {
-      outcome.textContent = `Failed: ${error.message}`;
+      outcome.textContent = `Failed: ${error.message}${action.remedy?.(error.message, command.textContent) || ''}`;
+      if (error instanceof Refused) {
+        dispatchEvent(new CustomEvent('refused', { detail: { message: error.message, action: action.title } }));
+      }
     } finally {
       underWay = false;
     }
+  }
+
+  function size() {
+    const { disk_in_use_bytes = 0, disk_bytes = 0 } = members.find((member) => member.here) ?? {};
+    return `${bytes(Number(disk_in_use_bytes))} in use, in a file of ${bytes(Number(disk_bytes))}`;
   }
 
   return { node, show };

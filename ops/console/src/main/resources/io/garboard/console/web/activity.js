@@ -2,6 +2,7 @@
 import { ask } from './api.js';
 import { html, renew } from './dom.js';
 import { duration, moment, rate } from './format.js';
+import { byControlPlane } from './planes.js';
 import { table } from './table.js';
 
 const WRITES = new Set(['put', 'delete', 'txn-write']);
@@ -79,7 +80,8 @@ export function activity(page) {
 
   return async () => {
     const answer = await ask('/v3/console/traffic');
-    flows = answer.flows ?? [];
+    const all = [...(answer.flows ?? []), ...(answer.slow ?? [])];
+    flows = byControlPlane(answer.flows, all);
     seconds = Number(answer.period_millis ?? 0) / 1000;
     const perSecond = (writes) =>
       rate(
@@ -95,7 +97,7 @@ export function activity(page) {
         : 'Collecting data…',
     );
     draw();
-    slow.show(answer.slow ?? []);
+    slow.show(byControlPlane(answer.slow, all));
     return 2_000;
   };
 }

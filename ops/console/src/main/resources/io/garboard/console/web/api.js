@@ -5,6 +5,7 @@ const NOT_PERMITTED = /etcdserver: (user name is empty|invalid auth token|permis
 const SIGN_IN = '/v3/auth/authenticate';
 
 export const RETRY_MILLIS = 5_000;
+export const HISTORY_MILLIS = 120_000; // a member passes over every key's changes to read a history
 
 let token = '';
 
@@ -28,10 +29,14 @@ export async function ask(path, body = {}, timeoutMillis = 30_000) {
     return JSON.parse(text);
   }
   const message = messageIn(text) || `This member returned HTTP status ${response.status}.`;
+  if (message.startsWith('console token required')) {
+    // The browser asks for this token, not the sign-in form.
+    throw new Error('The console has a new token, so this request did not run. Reload the page, and enter it as the password.');
+  }
   if (response.status === 401 || NOT_PERMITTED.test(message)) {
     // Do not prompt again if the user has signed in since this request was sent.
     if (used === token) {
-      dispatchEvent(new CustomEvent('refused', { detail: message }));
+      dispatchEvent(new CustomEvent('refused', { detail: { message } }));
     }
     throw new Refused(message);
   }

@@ -6,11 +6,15 @@ export const nameOf = (member) => member.name || member.id;
 const leaderOf = (members) => members.find((member) => member.role === 'LEADER');
 const says = (facts, name, start) => facts.some((fact) => fact.name === name && fact.text.startsWith(start));
 const withoutEncryption = (facts) => says(facts, 'encryption', 'off:') && 'Encryption is off: see --encryption-config.';
+const withCertificate = (message, command) =>
+  /verified certificate|among the administrators/.test(message) &&
+  `. With the certificate of one of the encryption config's administrators, run: ${command} --cert FILE --key FILE`;
 
 /**
  * `members` returns the members that an operation can target, and `none` is the message if there are none.
  * `revision` marks an operation that takes a revision. `effect` returns the text of the confirmation.
  * `off` returns a message if the overview's facts say that the operation's feature is off.
+ * `freesSpace` marks an operation that reports the size before and after. `remedy` returns advice for an error.
  */
 export const COMMANDS = [
   {
@@ -23,6 +27,7 @@ export const COMMANDS = [
   {
     title: 'Compact',
     revision: true,
+    freesSpace: true,
     command: (revision) => `etcdctl compact ${revision}`,
     effect: (revision) =>
       `Permanently deletes history before revision ${revision} on all members. Current values stay. ` +
@@ -32,6 +37,7 @@ export const COMMANDS = [
   },
   {
     title: 'Defragment',
+    freesSpace: true,
     command: () => 'etcdctl defrag',
     effect: (_, members) =>
       `This member, ${nameOf(members.find((member) => member.here) ?? {})}, returns free space to the file system. ` +
@@ -76,6 +82,7 @@ export const COMMANDS = [
   {
     title: 'Rotate the data key',
     off: withoutEncryption,
+    remedy: withCertificate,
     command: () => 'garboard keyring rotate-dek',
     effect: () =>
       'New values are encrypted with a new key once every member has it. Stored values are then rewritten with it.',
@@ -84,6 +91,7 @@ export const COMMANDS = [
   {
     title: 'Rotate the key encryption key',
     off: withoutEncryption,
+    remedy: withCertificate,
     command: () => 'garboard keyring rotate-kek',
     effect: () => 'The keyring is wrapped with the newest key of the key service. No value is rewritten.',
     path: '/v3/console/rotate-kek',

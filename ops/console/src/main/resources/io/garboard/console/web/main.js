@@ -97,14 +97,14 @@ function decoded(text) {
   }
 }
 
-addEventListener('refused', ({ detail }) => {
+addEventListener('refused', ({ detail: { message, action } }) => {
   clearTimeout(timer);
   place.replaceChildren();
   place.hidden = clock.hidden = true;
   trouble.textContent = '';
-  refusal.textContent = /permission denied/.test(detail)
-    ? 'Permission denied: the console requires the root role.'
-    : '';
+  refusal.textContent =
+    (/permission denied/.test(message) ? 'Permission denied: the console requires the root role. ' : '') +
+    (action ? `"${action}" did not run. Sign in, and start it again.` : '');
   form.hidden = false;
   form.elements.name.focus();
 });

@@ -1,11 +1,10 @@
 // One object: each version that is still kept, and what changed from the one before.
-import { RETRY_MILLIS, Refused, ask } from './api.js';
+import { HISTORY_MILLIS, RETRY_MILLIS, Refused, ask } from './api.js';
 import { diff } from './diff.js';
 import { html } from './dom.js';
-import { bytes, plural } from './format.js';
-import { keyOfText, linkToObject } from './key.js';
+import { bytes, count, moment, plural } from './format.js';
+import { keyOfText, linkToObject, textOfKey } from './key.js';
 
-const VERSIONS_MAX = 100; // the most versions that a member returns
 const CONTEXT = 3; // unchanged lines around a change
 
 export function object(page, key) {
@@ -15,12 +14,12 @@ export function object(page, key) {
     required: '',
     spellcheck: 'false',
     autocapitalize: 'off',
-    placeholder: '/registry/pods/default/web-0',
+    placeholder: 'pods/default/web-0',
   });
   const found = html('div');
   page.append(
     html('h1', { tabindex: -1 }, 'Object history'),
-    html('form', { class: 'controls', submit: look }, html('label', {}, 'Key ', field), html('button', {}, 'Show')),
+    html('form', { class: 'controls', submit: look }, html('label', {}, 'Name or key ', field), html('button', {}, 'Show')),
     found,
   );
 
@@ -38,7 +37,7 @@ export function object(page, key) {
       return;
     }
     try {
-      found.replaceChildren(...shown(key, await ask('/v3/console/object', { key: keyOfText(key) })));
+      found.replaceChildren(...shown(await ask('/v3/console/object', { key: keyOfText(key) }, HISTORY_MILLIS)));
     } catch (error) {
       if (error instanceof Refused) {
         throw error;
@@ -49,74 +48,50 @@ export function object(page, key) {
   };
 }
 
-function shown(key, { resource, namespace, name, secret, versions = [] }) {
-  const prefix = prefixFlag(key, resource, namespace, name);
-  const hasContents = /^(namespaces|customresourcedefinitions\.apiextensions\.k8s\.io)$/.test(resource) && name && !namespace;
-  const withContents = (text) => {
-    const controlPlane = quoted(controlPlaneOf(key, resource, namespace, name));
-    return html('p', {}, text, html('code', {}, `garboard undelete ${quoted(`${resource}/${name}`)} --etcd-prefix=${controlPlane}`));
-  };
+function shown(answer) {
+  const { resource, namespace, name, secret, undelete, undelete_with_contents, name_error, versions = [] } = answer;
+  const command = (text, line) => html('p', {}, text, html('code', {}, line));
+  const start = `This history starts at revision ${answer.first_revision}. garboard history also reads backups.`;
+  const withContents = undelete_with_contents && command('To bring it back with its objects: ', undelete_with_contents);
   if (!versions.length) {
     return [
-      html('p', {}, 'Object not found. Enter its full key, as in /registry/pods/default/web-0.'),
-      hasContents
-        ? withContents('If it was deleted, this brings it back with its objects: ')
-        : html('p', {}, 'If it was deleted, this brings that one key back: ', html('code', {}, `garboard undelete --key=${quoted(key)}${prefix}`)),
+      html('p', {}, name_error ? `Object not found: ${name_error}.` : `No version of ${textOfKey(answer.key)} is known. ${start}`),
+      html('p', {}, 'Enter a key, or a name such as pods/default/web-0. In a shared store, begin with the prefix: /tenant-a/pods/default/web-0.'),
+      ...(name_error ? [] : [withContents || command('If it was deleted, this brings that one key back: ', undelete)]),
     ];
   }
-  const path = [resource, namespace, name].filter(Boolean).join('/');
-  // Undeleting a namespace or a CRD by name would also revert all its objects, so those are selected by key.
-  const byName =
-    key.startsWith('/registry/') && /^(?!namespaces\/|customresourcedefinitions\.)[a-z][\w.-]*(\/[\w.:-]+){1,2}$/.test(path);
-  const target = (byName ? path : `--key=${quoted(key)}`) + prefix;
   const restoring = ({ revision }) =>
-    html(
-      'p',
-      {},
-      `To bring this version back${hasContents ? ', without its objects' : ''}: `,
-      html('code', {}, `garboard undelete ${target} --to-revision ${revision} --overwrite`),
+    command(
+      `To bring this version back${withContents ? ', without its objects' : ''}: `,
+      `${undelete} --to-revision ${revision} --overwrite`,
     );
-  const deletions = Number(versions[0].version ?? 0) ? 0 : 1;
-  const kept = versions.slice(deletions);
+  const kept = versions.filter(({ change }) => change !== 'deleted').length;
+  const leftOut = answer.left_out ? ` garboard history lists ${count(Number(answer.left_out))} older changes too.` : '';
   return [
     html('h2', {}, [resource, namespace, name].filter(Boolean).join(' / ')),
-    html(
-      'p',
-      {},
-      versions.length < VERSIONS_MAX
-        ? `${plural(kept.length, 'version is', 'versions are')} known, newest first. Compaction removes older ones. A member with little memory shows fewer versions of a large object.`
-        : `The newest ${VERSIONS_MAX} versions, newest first.`,
-    ),
+    html('p', { class: 'aside' }, textOfKey(answer.key)),
+    html('p', {}, `${plural(kept, 'version', 'versions')}, newest first.${leftOut} ${start}`),
     ...(secret ? [html('p', {}, html('strong', {}, 'This is a secret: its values are never shown.'))] : []),
-    ...versions.slice(0, deletions).map((deletion) => html('p', { class: 'version' }, heading(deletion))),
-    ...(deletions && hasContents ? [withContents('To bring it back with its objects: ')] : []),
-    ...kept.flatMap((version, i) =>
-      secret || !version.yaml
-        ? [html('p', { class: 'version' }, heading(version)), restoring(version)]
-        : [openable(version, kept[i + 1], i === 0, restoring(version))],
+    ...(withContents && /deleted|terminating/.test(versions[0].change) ? [withContents] : []),
+    ...versions.flatMap((version, i) =>
+      version.yaml
+        ? [openable(version, versions[i + 1], version === versions.find(({ yaml }) => yaml), restoring(version))]
+        : [html('p', { class: 'version' }, heading(version)), ...(version.change === 'deleted' ? [] : [restoring(version)])],
     ),
   ];
 }
 
-// Without its prefix, a control plane below /registry would be taken for that one.
-function prefixFlag(...object) {
-  const controlPlane = controlPlaneOf(...object);
-  return controlPlane.startsWith('/registry/') ? ` --etcd-prefix=${quoted(controlPlane)}` : '';
-}
-
-function controlPlaneOf(key, resource = '', namespace = '', name = '') {
-  // A custom resource is stored below its group, and Services and Endpoints below services.
-  const directories = /[./]|^(services|endpoints)$/.test(resource) ? 2 : 1;
-  const segments = directories + (namespace ? 1 : 0) + name.split('/').length;
-  return key.split('/').slice(0, -segments).join('/');
-}
-
-// Shell quoting, so that a crafted key cannot inject a command.
-const quoted = (text) => `'${text.replaceAll("'", "'\\''")}'`;
-
-function heading({ revision, version, bytes: size, lease }) {
-  const state = Number(version ?? 0) ? `version ${version}, ${bytes(Number(size ?? 0))}` : 'deleted';
-  return `Revision ${revision}: ${state}${lease ? `, lease ${lease}` : ''}`;
+function heading({ revision, change, version, bytes: size, lease, summary, manager, time_millis, exact_time }) {
+  const parts = [
+    change + (manager ? ` by ${manager}` : ''),
+    time_millis && (exact_time ? '' : 'about ') + moment(Number(time_millis)),
+    version && `version ${version}`,
+    // The summary of a value that is no object is its size.
+    version && !/^\d+ bytes$/.test(summary) && bytes(Number(size ?? 0)),
+    lease && `lease ${lease}`,
+    summary,
+  ];
+  return `Revision ${revision}: ${parts.filter(Boolean).join(', ')}`;
 }
 
 // Computes the diff only when the version is expanded: there may be 100 versions of a megabyte each.
@@ -164,6 +139,7 @@ function changes(before, version) {
       'p',
       { class: 'controls' },
       `Compared with revision ${before.revision}.`,
+      near.size ? '' : ' The text is the same: it has no managedFields, and is cut off after 256 KiB.',
       html('label', {}, all, ' Show unchanged lines too'),
     ),
     text,

@@ -4,6 +4,7 @@ import { chart } from './chart.js';
 import { html, renew } from './dom.js';
 import { bytes, count, duration, percent } from './format.js';
 import { linkToObject, textOfKey } from './key.js';
+import { byControlPlane } from './planes.js';
 import { table } from './table.js';
 import { treemap } from './treemap.js';
 
@@ -87,8 +88,8 @@ export function space(page, resource) {
   }
 
   return async () => {
-    const answer = byControlPlane(await ask('/v3/console/space'));
-    const all = answer.usage ?? [];
+    const answer = await ask('/v3/console/space');
+    const all = byControlPlane(answer.usage);
     const ofResource = (row) => !resource || row.resource === resource;
     usage = summed(all.filter(ofResource), part);
     const counting = Boolean(answer.estimated || answer.counted_percent);
@@ -105,28 +106,10 @@ export function space(page, resource) {
     draw();
     standingOut.hidden = namespaces.node.hidden = answer.estimated ?? false;
     namespaces.show(summed(all, 'namespace').sort((a, b) => b.bytes - a.bytes));
-    largest.show((answer.largest ?? []).filter(ofResource));
-    mostWritten.show((answer.most_written ?? []).filter(ofResource));
+    largest.show(byControlPlane(answer.largest, answer.usage).filter(ofResource));
+    mostWritten.show(byControlPlane(answer.most_written, answer.usage).filter(ofResource));
     renew(growth, ...growthOf(answer.history ?? []));
     return counting ? 1_000 : 30_000;
-  };
-}
-
-/** In a shared store, puts the control plane before each resource and namespace, so that no sum mixes tenants. */
-function byControlPlane(answer) {
-  if (new Set((answer.usage ?? []).map((row) => row.control_plane).filter(Boolean)).size < 2) {
-    return answer;
-  }
-  const named = (rows = []) =>
-    rows.map((row) => {
-      const within = (name = '') => (row.control_plane ? `${row.control_plane}/${name}` : name);
-      return { ...row, resource: within(row.resource), namespace: within(row.namespace) };
-    });
-  return {
-    ...answer,
-    usage: named(answer.usage),
-    largest: named(answer.largest),
-    most_written: named(answer.most_written),
   };
 }
 

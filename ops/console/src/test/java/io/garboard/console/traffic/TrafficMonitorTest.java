@@ -32,8 +32,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class TrafficMonitorTest {
 
     private final AtomicLong nanos = new AtomicLong(5);
-    private final TrafficMonitor traffic =
-            new TrafficMonitor(KubernetesPrefixes.DEFAULT, () -> Instant.ofEpochMilli(7), nanos::get);
+    private final TrafficMonitor traffic = new TrafficMonitor(() -> Instant.ofEpochMilli(7), nanos::get);
     private final KvService kv = new MeteredKv(new FakeKv(), traffic);
 
     private static RequestContext by(String name, String address) {
@@ -57,14 +56,14 @@ class TrafficMonitorTest {
     @Test
     void countingStartsWithTheFirstQuery() {
         put("a");
-        assertThat(traffic.poll()).isEqualTo(TrafficResponse.getDefaultInstance());
+        assertThat(traffic.poll(KubernetesPrefixes.DEFAULT)).isEqualTo(TrafficResponse.getDefaultInstance());
         pass(2);
-        assertThat(traffic.poll().getFlowsList()).isEmpty();
+        assertThat(traffic.poll(KubernetesPrefixes.DEFAULT).getFlowsList()).isEmpty();
     }
 
     @Test
     void requestsAreCountedByTargetAndCaller() {
-        traffic.poll();
+        traffic.poll(KubernetesPrefixes.DEFAULT);
         put("a");
         put("b");
         RequestContext stranger = by("", "/10.0.0.2:4711");
@@ -92,7 +91,7 @@ class TrafficMonitorTest {
                         .build(),
                 ResponseCallback.ignore());
         pass(2);
-        TrafficResponse counted = traffic.poll();
+        TrafficResponse counted = traffic.poll(KubernetesPrefixes.DEFAULT);
         assertThat(counted.getPeriodMillis()).isEqualTo(2_000);
         assertThat(counted.getFlowsList().stream().map(TrafficMonitorTest::text))
                 .containsExactlyInAnyOrder(
@@ -116,35 +115,37 @@ class TrafficMonitorTest {
 
     @Test
     void queriesInOneIntervalGetTheSameResponse() {
-        traffic.poll();
+        traffic.poll(KubernetesPrefixes.DEFAULT);
         put("a");
         pass(3);
-        TrafficResponse first = traffic.poll();
+        TrafficResponse first = traffic.poll(KubernetesPrefixes.DEFAULT);
         pass(1);
-        assertThat(traffic.poll()).isEqualTo(first);
+        assertThat(traffic.poll(KubernetesPrefixes.DEFAULT)).isEqualTo(first);
         assertThat(first.getFlowsCount()).isEqualTo(1);
     }
 
     @Test
     void heavyTrafficIsSampled() {
-        traffic.poll();
+        traffic.poll(KubernetesPrefixes.DEFAULT);
         for (int i = 0; i < 100_000; i++) {
             put("a");
         }
         pass(2);
-        assertThat(traffic.poll().getFlows(0).getRequests()).isEqualTo(100_000);
+        assertThat(traffic.poll(KubernetesPrefixes.DEFAULT).getFlows(0).getRequests())
+                .isEqualTo(100_000);
         for (int i = 0; i < 100_000; i++) {
             put("a");
         }
         pass(2);
         // 2,000 samples or so: a fifth off is more than eight times their spread.
-        assertThat(traffic.poll().getFlows(0).getRequests()).isBetween(80_000L, 120_000L);
+        assertThat(traffic.poll(KubernetesPrefixes.DEFAULT).getFlows(0).getRequests())
+                .isBetween(80_000L, 120_000L);
     }
 
     @ParameterizedTest
     @ValueSource(ints = {500, 501, 3_000, 12_000})
     void theFlowsAddUpToAllRequests(int namespaces) {
-        traffic.poll();
+        traffic.poll(KubernetesPrefixes.DEFAULT);
         for (int i = 0; i < namespaces; i++) {
             PutRequest put = PutRequest.newBuilder()
                     .setKey(key("/registry/pods/ns" + i + "/a"))
@@ -152,7 +153,7 @@ class TrafficMonitorTest {
             kv.put(by("api", ""), put, ResponseCallback.ignore());
         }
         pass(2);
-        List<Flow> flows = traffic.poll().getFlowsList();
+        List<Flow> flows = traffic.poll(KubernetesPrefixes.DEFAULT).getFlowsList();
         assertThat(flows.stream().mapToLong(Flow::getRequests).sum()).isEqualTo(namespaces);
         assertThat(flows).extracting(flow -> -flow.getRequests()).isSorted();
         assertThat(flows.stream()
@@ -164,7 +165,7 @@ class TrafficMonitorTest {
 
     @Test
     void countingStopsWhenQueriesStop() {
-        traffic.poll();
+        traffic.poll(KubernetesPrefixes.DEFAULT);
         pass(31);
         put("a");
         assertThat(traffic.sample()).isNull();
@@ -172,14 +173,14 @@ class TrafficMonitorTest {
 
     @Test
     void aRequestThatOutlastsItsPeriodCountsInTheNext() {
-        traffic.poll();
+        traffic.poll(KubernetesPrefixes.DEFAULT);
         ResponseCallback<PutResponse> late = ResponseCallback.ignore().then(response -> {
             pass(3);
-            assertThat(traffic.poll().getFlowsList()).isEmpty();
+            assertThat(traffic.poll(KubernetesPrefixes.DEFAULT).getFlowsList()).isEmpty();
         });
         kv.put(by("api", ""), PutRequest.newBuilder().setKey(key("/a")).build(), late);
         pass(2);
-        assertThat(traffic.poll().getFlowsList())
+        assertThat(traffic.poll(KubernetesPrefixes.DEFAULT).getFlowsList())
                 .singleElement()
                 .returns(1L, Flow::getRequests)
                 .returns(3_000_000L, Flow::getTotalMicros);
@@ -187,7 +188,7 @@ class TrafficMonitorTest {
 
     @Test
     void slowRequestsAreNoted() {
-        traffic.poll();
+        traffic.poll(KubernetesPrefixes.DEFAULT);
         ResponseCallback<PutResponse> late = new ResponseCallback<>() {
             @Override
             public void succeed(PutResponse response) {
@@ -202,11 +203,12 @@ class TrafficMonitorTest {
         kv.put(by("api", ""), put, late);
         // A unix socket has no port.
         kv.put(by("", "/run/garboard.sock"), put, late);
-        assertThat(traffic.poll().getSlowList()).allSatisfy(slow -> {
+        assertThat(traffic.poll(KubernetesPrefixes.DEFAULT).getSlowList()).allSatisfy(slow -> {
             assertThat(slow.getTookMillis()).isEqualTo(1_000);
             assertThat(slow.getResource()).isEqualTo("pods");
         });
-        assertThat(traffic.poll().getSlowList().stream().map(SlowRequest::getClient))
+        assertThat(traffic.poll(KubernetesPrefixes.DEFAULT).getSlowList().stream()
+                        .map(SlowRequest::getClient))
                 .containsExactly("/run/garboard.sock", "api");
     }
 }

@@ -92,6 +92,11 @@ final class Browser implements AutoCloseable {
         driver.findElement(By.linkText(link)).click();
     }
 
+    /** Ticks or unticks the box that stops the page's refreshes. */
+    void togglePause() {
+        driver.findElement(By.id("pause")).click();
+    }
+
     /** Presses an action's button, and confirms. */
     void confirm(String title) {
         await("main", title);

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assumptions.assumeThat;
 import com.google.protobuf.ByteString;
 import io.garboard.conformance.harness.Await;
 import io.garboard.conformance.harness.ClusterProcesses;
+import io.garboard.conformance.harness.EncryptionFiles;
 import io.garboard.conformance.harness.EtcdClient;
 import io.garboard.conformance.harness.Etcdctl;
 import io.garboard.conformance.harness.Release;
@@ -25,7 +26,9 @@ import io.garboard.etcd.rpc.PutRequest;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -123,15 +126,17 @@ final class ConsoleTest {
             browser.open("object//registry/leases/kube-system/hot");
             assertThat(browser.await("#view", "round: 19"))
                     .contains("round: 18")
-                    .containsPattern("garboard undelete leases/kube-system/hot --to-revision \\d+ --overwrite");
+                    .containsPattern(
+                            "garboard undelete leases/kube-system/hot --etcd-prefix /registry --to-revision \\d+ --overwrite");
 
             client.kv()
                     .deleteRange(DeleteRangeRequest.newBuilder()
                             .setKey(ByteString.copyFromUtf8("/registry/pods/quiet/db-0"))
                             .build());
             browser.open("object//registry/pods/quiet/db-0");
-            assertThat(browser.await("#view", "garboard undelete pods/quiet/db-0 --to-revision"))
-                    .containsSubsequence("1 version is known", ": deleted", ": version 1");
+            assertThat(browser.await(
+                            "#view", "garboard undelete pods/quiet/db-0 --etcd-prefix /registry --to-revision"))
+                    .containsSubsequence("1 version,", ": deleted", ": created");
 
             browser.open("object/it's;gone");
             browser.await("#view", "garboard undelete --key='it'\\''s;gone'");
@@ -141,9 +146,9 @@ final class ConsoleTest {
             assertThat(browser.source()).doesNotContain("not-for-your-eyes");
 
             browser.open("changes//registry/pods/");
-            browser.await("#view", "0 changes");
-            put(client, "/registry/pods/busy/web-2", "y");
-            browser.await("#view table", "/registry/pods/busy/web-2");
+            browser.await("#view", "41 changes");
+            put(client, "/registry/pods/busy/new", "y");
+            browser.await("#view table", "/registry/pods/busy/new");
 
             browser.open("actions");
             assertThat(browser.await("#view", "Backups are off"))
@@ -158,12 +163,12 @@ final class ConsoleTest {
     }
 
     @Test
-    void spaceFindsTheTenantsAndKeepsThemApart() throws Exception {
+    void thePagesFindTheTenantsAndKeepThemApart() throws Exception {
         try (ServerProcess server = launch();
                 EtcdClient client = server.connect();
                 Browser browser = browser(TOKEN)) {
             for (String tenant : List.of("/a", "/b")) {
-                put(client, tenant + "/namespaces/shop", "x");
+                put(client, tenant + "/namespaces/shop", object("Namespace", ""));
                 put(client, tenant + "/configmaps/shop/of" + tenant.substring(1), "x");
             }
             browser.open("space");
@@ -172,6 +177,16 @@ final class ConsoleTest {
             assertThat(browser.await("#view", "Space taken by /b/configmaps"))
                     .contains("/b/shop", "ofb")
                     .doesNotContain("ofa");
+
+            browser.open("object//b/cm/shop/ofb");
+            browser.await("#view", "garboard undelete configmaps/shop/ofb --etcd-prefix /b ");
+            browser.open("object/configmaps/shop/ofb");
+            assertThat(browser.await("#view", "several control planes, /a, /b")).doesNotContain("undelete");
+
+            browser.open("activity");
+            Runnable both = () -> List.of("/a", "/b").forEach(tenant -> put(client, tenant + "/pods/shop/web", "x"));
+            browser.await("#view", "/a/pods /a/shop", both);
+            browser.await("#view", "/b/pods /b/shop", both);
         }
     }
 
@@ -187,8 +202,10 @@ final class ConsoleTest {
                 etcdctl.insist("put", "/registry/namespaces/shop", "x");
                 browser.confirm("Compact");
                 Await.until(Duration.ofMinutes(1), server::logTail, isCompactedAt(server, revision));
-                browser.await("#view", "Done");
+                browser.await("#view", "Done. Before: ");
             }
+            browser.confirm("Defragment");
+            assertThat(browser.await("#view form:nth-child(3)", "Now: ")).containsPattern("Before: [1-9].* Now: [1-9]");
 
             browser.open("cluster");
             browser.await("#view", "leader");
@@ -201,7 +218,156 @@ final class ConsoleTest {
             browser.open("object//registry/namespaces/shop");
             browser.await("#view", "unreachable");
             server.start();
-            browser.await("#view", "with its objects: garboard undelete 'namespaces/shop' --etcd-prefix='/registry'");
+            browser.await("#view", "with its objects: garboard undelete namespaces/shop --etcd-prefix /registry");
+        }
+    }
+
+    private static String object(String kind, String data) {
+        return ("{'apiVersion':'v1','kind':'" + kind + "','metadata':{},'data':{" + data + "}}").replace('\'', '"');
+    }
+
+    @Test
+    void theObjectPageTellsWhatTheCommandTells() throws Exception {
+        try (ServerProcess server = launch();
+                EtcdClient client = server.connect();
+                Browser browser = browser(TOKEN)) {
+            String key = "/registry/configmaps/shop/settings";
+            for (String colour : List.of("blue", "green")) {
+                put(client, key, object("ConfigMap", "'a':'" + "x".repeat(300_000) + "','z':'" + colour + "'"));
+            }
+            new Etcdctl(server.endpoint()).insist("del", key);
+            put(client, key, object("ConfigMap", ""));
+            put(client, "/registry/services/specs/shop/web", object("Service", "'port':80"));
+            put(client, "/registry/configmaps/secrets/one", object("ConfigMap", "'shown':true"));
+            String[] story = {"created", "deleted", "intact at revision 3", "updated", "data.z: blue -> green"};
+
+            browser.open("object/configmaps/shop/settings");
+            assertThat(browser.await("#view", "3 versions")).containsSubsequence(story);
+            assertThat(Tool.GARBOARD.output("history", "configmaps/shop/settings", "--endpoints", server.endpoint()))
+                    .contains(story);
+
+            browser.open("object//registry/services/shop/web");
+            assertThat(browser.await("#view", "port: 80")).contains("garboard undelete services/shop/web ");
+            browser.open("object//registry/configmaps/secrets/one");
+            assertThat(browser.await("#view", "shown: true")).doesNotContain("This is a secret");
+        }
+    }
+
+    @Test
+    void aDeletionIsFoundAfterwardsAndAGapIsShown() throws Exception {
+        try (ServerProcess server = launch();
+                EtcdClient client = server.connect();
+                Browser browser = browser(TOKEN)) {
+            Etcdctl etcdctl = new Etcdctl(server.endpoint());
+            put(client, "/registry/pods/shop/early", "x");
+            put(client, "/registry/pods/shop/late", "x");
+            etcdctl.insist("del", "/registry/pods/shop/early");
+            for (int i = 0; i < 105; i++) {
+                put(client, "/registry/leases/hot", "x");
+            }
+            for (int i = 0; i < 17; i++) {
+                browser.open("changes/"
+                        + (i % 2 == 0 ? "/registry/leases/hot" : "/registry/pods/shop/").substring(0, 20 - i / 2));
+                browser.await("#view", i % 2 == 0 ? "105 changes" : "3 changes");
+            }
+            browser.open("changes");
+            assertThat(browser.await("#view", "108 changes")).containsSubsequence("Latest deletions", "shop/early");
+
+            browser.open("cluster");
+            browser.await("#view", "leader");
+            put(client, "/registry/leases/hot", "x");
+            etcdctl.insist("compact", "110");
+            etcdctl.insist("del", "/registry/pods/shop/late");
+            browser.open("changes");
+            assertThat(browser.await("#view", "between revisions 109 and 111 are missing"))
+                    .containsSubsequence("Latest deletions", "shop/late", "shop/early");
+        }
+    }
+
+    @Test
+    void anOldCountOfTheSpaceIsMarkedAndReplaced() throws Exception {
+        try (ServerProcess server = launch();
+                EtcdClient client = server.connect();
+                Browser browser = browser(TOKEN)) {
+            fill(client);
+            browser.open("space");
+            browser.await("#view", "Current objects");
+            // Only the response that starts the recount tells of it, so no refresh may replace that.
+            browser.togglePause();
+            put(client, "/registry/secrets/newcomer/large", "x".repeat(1_000_000));
+            Await.until(Duration.ofMinutes(3), browser::source, () -> {
+                browser.open("cluster");
+                browser.await("#view", "leader");
+                browser.open("space");
+                return browser.await("#view", "Counted").contains("Counting again");
+            });
+            assertThat(browser.await("#view", "In use")).doesNotContain("Current objects");
+
+            browser.togglePause();
+            assertThat(browser.await("#view", "Current objects")).contains("newcomer");
+        }
+    }
+
+    @Test
+    void aMemberThatStopsIsNamedAndTheHistoryNeedsNoQuorum() throws Exception {
+        try (ClusterProcesses cluster =
+                        ClusterProcesses.launch(Collections.nCopies(3, ServerKind.GARBOARD_LMDB), member -> {
+                            if (member.name().endsWith("1")) {
+                                member.environment(Map.of("GARBOARD_CONSOLE_LISTEN_URL", console));
+                            }
+                        });
+                Browser browser = browser(generatedToken(cluster.member(1)))) {
+            new Etcdctl(cluster.member(1).endpoint()).insist("put", "/registry/pods/shop/web", "kept");
+            browser.open("cluster");
+            browser.await("#view", "tolerates 1 failure");
+
+            cluster.member(3).stop();
+            assertThat(browser.await("#view", "2 of 3 voters are reachable"))
+                    .contains(cluster.member(3).name() + " unreachable", "tolerates no failure")
+                    .doesNotContain("Healthy");
+
+            cluster.member(2).stop();
+            browser.open("object/pods/shop/web");
+            browser.await("#view pre", "kept");
+            browser.open("changes");
+            browser.await("#view table", "/registry/pods/shop/web");
+        }
+    }
+
+    @Test
+    void anActionThatIsRefusedSaysHowToGoOn(@TempDir Path directory) throws Exception {
+        EncryptionFiles encryption = new EncryptionFiles(directory);
+        encryption.configure(List.of(), "administrators: [root]");
+        Path backups = Files.writeString(
+                directory.resolve("backup.yaml"),
+                "store: {type: directory, path: " + Files.createDirectory(directory.resolve("store")) + "}");
+        try (ServerProcess server = ServerProcess.launch(
+                        ServerKind.GARBOARD_LMDB,
+                        "--console-listen-url=" + console,
+                        "--bcrypt-cost=4",
+                        encryption.flag(),
+                        "--backup-config=" + backups,
+                        "--witness");
+                EtcdClient client = server.connect();
+                Browser browser = browser(generatedToken(server))) {
+            browser.open("cluster");
+            assertThat(browser.await("#view dl", "it serves only two voters")).containsIgnoringCase("witness");
+            browser.await("#view dl", "on, with");
+
+            browser.open("actions");
+            assertThat(browser.perform("Rotate the data key")).contains("run: garboard keyring rotate-dek --cert FILE");
+
+            addUsers(client.auth());
+            browser.confirm("Back up now");
+            browser.await("#refusal", "\"Back up now\" did not run");
+            browser.signIn("root", "root");
+            browser.await("#view", "Defragment");
+
+            server.stop();
+            Files.delete(server.dataDirectory().resolve("console-token"));
+            server.start();
+            browser.open("space");
+            browser.await("#trouble", "The console has a new token");
         }
     }
 
@@ -222,18 +388,18 @@ final class ConsoleTest {
             put(client, "/registry/b/configmaps/shop/settings", "blue");
             browser.open("object//registry/b/configmaps/shop/settings");
             assertThat(browser.await("#view", "garboard undelete"))
-                    .contains("garboard undelete configmaps/shop/settings --etcd-prefix='/registry/b' --to-revision");
+                    .contains("garboard undelete configmaps/shop/settings --etcd-prefix /registry/b --to-revision");
 
             browser.open("object//registry/b/configmaps/shop/gone");
-            browser.await("#view", "--key='/registry/b/configmaps/shop/gone' --etcd-prefix='/registry/b'");
+            browser.await("#view", "configmaps/shop/gone --etcd-prefix /registry/b");
 
             for (String directory : List.of("services/specs", "services/endpoints", "example.com/things", "minions")) {
                 for (String plane : List.of("/registry", "/registry/b")) {
                     String key = plane + "/" + directory + "/shop/web";
                     put(client, key, key);
                     browser.open("object/" + key);
-                    assertThat(browser.await("#view", key).replaceFirst("(?s).*web( \\S+)? --to-revision.*", "$1"))
-                            .isEqualTo(plane.equals("/registry") ? "" : " --etcd-prefix='/registry/b'");
+                    assertThat(browser.await("#view pre", key)).isEqualTo(key);
+                    browser.await("#view", "web --etcd-prefix " + plane + " --to-revision");
                 }
             }
         }

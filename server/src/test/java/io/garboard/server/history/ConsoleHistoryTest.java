@@ -1,0 +1,132 @@
+package io.garboard.server.history;
+
+import static com.google.protobuf.ByteString.copyFromUtf8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.garboard.console.history.ObjectHistory;
+import io.garboard.console.history.RecentChanges;
+import io.garboard.console.wire.Change;
+import io.garboard.console.wire.ChangesRequest;
+import io.garboard.console.wire.ChangesResponse;
+import io.garboard.console.wire.ObjectResponse;
+import io.garboard.console.wire.ObjectVersion;
+import io.garboard.core.service.KubernetesPrefixes;
+import io.garboard.server.encryption.MemberUnderTest;
+import io.garboard.undelete.cluster.LiveCluster;
+import java.io.IOException;
+import java.nio.file.Path;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The console's readers of the history, against a real member. */
+class ConsoleHistoryTest {
+
+    private static final String SETTINGS = "configmaps/shop/settings";
+
+    private MemberUnderTest member;
+    private Store store;
+    private LiveCluster own;
+
+    @BeforeEach
+    void start(@TempDir Path directory) throws Exception {
+        member = MemberUnderTest.plain(directory);
+        store = new Store(member.member);
+        own = LiveCluster.asSeenBy(member.member, 120);
+    }
+
+    @AfterEach
+    void stop() throws Exception {
+        member.close();
+    }
+
+    private static String object(String kind, String data) {
+        return Store.object(kind, "uid", "", ",'data':{'a':'" + data + "'}");
+    }
+
+    private ObjectResponse history(String text) throws IOException {
+        return new ObjectHistory(own, KubernetesPrefixes.DEFAULT, 1_000, 20_000).of(copyFromUtf8(text));
+    }
+
+    private ChangesResponse changes(long after, long revisionsMax) throws IOException {
+        return new RecentChanges(own, revisionsMax)
+                .of(ChangesRequest.newBuilder().setAfterRevision(after).build());
+    }
+
+    @Test
+    void theHistoryOfANameSpansADeletionAndEndsAtACompaction() throws Exception {
+        store.put(SETTINGS, object("ConfigMap", "blue"));
+        long green = store.put(SETTINGS, object("ConfigMap", "green"));
+        store.delete(SETTINGS);
+        store.put(SETTINGS, object("ConfigMap", "red"));
+
+        ObjectResponse history = history("cm/shop/settings");
+        assertThat(history.getVersionsList())
+                .extracting(version -> version.getChange() + " " + version.getSummary())
+                .containsExactly(
+                        "created ", "deleted intact at revision " + green, "updated data.a: blue -> green", "created ");
+        assertThat(history.getUndelete()).isEqualTo("garboard undelete " + SETTINGS + " --etcd-prefix /registry");
+
+        store.compact(green);
+        assertThat(history(SETTINGS).getFirstRevision()).isEqualTo(green);
+        assertThat(history(SETTINGS).getVersionsList())
+                .extracting(ObjectVersion::getChange)
+                .containsExactly("created", "deleted", "existing");
+        assertThat(history("nonsense/shop/settings").getNameError()).contains("unknown resource");
+    }
+
+    @Test
+    void manyOrLargeVersionsPushOutTheOldest() throws Exception {
+        for (int i = 0; i < 105; i++) {
+            store.put("counter", "" + i);
+        }
+        for (int i = 0; i < 5; i++) {
+            store.put(SETTINGS, object("ConfigMap", "x".repeat(6_000) + i));
+        }
+
+        assertThat(history("/registry/counter").getLeftOut()).isEqualTo(5);
+        assertThat(history("/registry/counter").getVersions(0).getYaml()).isEqualTo("104");
+        assertThat(history(SETTINGS).getVersionsCount()).isEqualTo(3);
+    }
+
+    @Test
+    void aSecretIsHiddenUnderAnyKeyAndInAnyForm() throws Exception {
+        for (String value : new String[] {"hunter2", "hunter22"}) {
+            store.put("odd/small", object("Secret", value));
+            store.put("odd/large", object("Secret", value + "x".repeat(300_000)));
+            store.put("odd/text", "kind: Secret\ndata: " + value);
+            store.put("secrets/shop/plain", value);
+            store.put("tenant/secrets/shop/plain", value);
+        }
+
+        for (String key : store.all().keySet()) {
+            ObjectResponse history = history("/registry/" + key);
+            assertThat(history.getSecret()).as(key).isTrue();
+            assertThat(history.toString()).doesNotContain("hunter");
+        }
+    }
+
+    @Test
+    void aDeletionOutlastsOtherChangesAndAGapIsReported() throws Exception {
+        store.put("k".repeat(100_000), "x");
+        long deleted = store.delete("k".repeat(100_000));
+        long last = 0;
+        for (int i = 0; i < 105; i++) {
+            last = store.put("counter", "" + i);
+        }
+
+        ChangesResponse all = changes(0, 1_000);
+        assertThat(all.getCount()).isEqualTo(107);
+        assertThat(all.getChangesList()).hasSize(100).first().returns(last, Change::getRevision);
+        assertThat(all.getDeletionsList())
+                .singleElement()
+                .returns(deleted, Change::getRevision)
+                .returns(2_048, change -> change.getKey().size());
+        assertThat(changes(last, 1_000).getCount()).isZero();
+        assertThat(changes(last + 1, 1_000)).isEqualTo(all);
+        assertThat(changes(deleted, 10).getAfterRevision()).isEqualTo(last - 10);
+        store.compact(last - 1);
+        assertThat(changes(deleted, 10).getAfterRevision()).isEqualTo(last - 1);
+    }
+}
