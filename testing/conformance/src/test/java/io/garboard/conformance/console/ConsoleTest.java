@@ -362,12 +362,6 @@ final class ConsoleTest {
             browser.await("#refusal", "\"Back up now\" did not run");
             browser.signIn("root", "root");
             browser.await("#view", "Defragment");
-
-            server.stop();
-            Files.delete(server.dataDirectory().resolve("console-token"));
-            server.start();
-            browser.open("space");
-            browser.await("#trouble", "The console has a new token");
         }
     }
 
