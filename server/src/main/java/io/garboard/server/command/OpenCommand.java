@@ -197,7 +197,7 @@ final class OpenCommand implements Callable<Integer> {
             new Workspace(tempDir).require(2 * dataBytes);
         } catch (Workspace.NoSpaceException e) {
             throw new IOException(
-                    "the copy needs about " + (2 * dataBytes >> 20) + " MiB, and there is " + e.getMessage()
+                    "the copy needs about " + ((2 * dataBytes) >> 20) + " MiB, and there is " + e.getMessage()
                             + ", or give --temp-dir",
                     e);
         }

@@ -57,7 +57,7 @@ public final class CopyAccess implements Closeable {
 
     /** Returns a loopback URL whose port is free. A stranger who takes the port first lacks the certificate. */
     static String freeUrl() throws IOException {
-        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getByName(HOST))) {
+        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getAllByName(HOST)[0])) {
             return "https://" + HOST + ":" + socket.getLocalPort();
         }
     }

@@ -9,7 +9,6 @@ import io.garboard.etcd.mvcc.KeyValue;
 import io.garboard.undelete.history.Change;
 import io.garboard.undelete.history.ChangeSummary;
 import io.garboard.undelete.history.Difference;
-import io.garboard.undelete.history.Difference.Type;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -38,10 +37,10 @@ class ChangeTextTest {
     @Test
     void aLineTellsAnAdditionFromARemoval() {
         Change change = update(
-                new Difference("status.ready", Type.CHANGED, 1, 2),
-                new Difference("env[0]", Type.ADDED, null, Map.of("name", "DEBUG")),
-                new Difference("long", Type.REMOVED, "x".repeat(100), null),
-                new Difference("data.password", Type.CHANGED, null, null));
+                new Difference("status.ready", Difference.Type.CHANGED, 1, 2),
+                new Difference("env[0]", Difference.Type.ADDED, null, Map.of("name", "DEBUG")),
+                new Difference("long", Difference.Type.REMOVED, "x".repeat(100), null),
+                new Difference("data.password", Difference.Type.CHANGED, null, null));
 
         assertThat(ChangeSummary.of(change))
                 .isEqualTo(
@@ -51,7 +50,7 @@ class ChangeTextTest {
     @Test
     void theJsonHasTheValuesThemselves() {
         ArrayNode json = Output.object().putArray("fields");
-        ChangeText.addFields(update(new Difference("spec.replicas", Type.CHANGED, 1, 2)), json);
+        ChangeText.addFields(update(new Difference("spec.replicas", Difference.Type.CHANGED, 1, 2)), json);
 
         assertThat(json).hasToString("[{\"path\":\"spec.replicas\",\"change\":\"changed\",\"old\":1,\"new\":2}]");
     }
