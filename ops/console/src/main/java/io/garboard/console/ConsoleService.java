@@ -32,6 +32,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.Semaphore;
 
 /**
  * Serves the requests of the web console and the CLI, which {@code console.proto} describes. With authentication on,
@@ -49,6 +50,9 @@ public final class ConsoleService implements AutoCloseable {
     private final ScheduledExecutorService counting = ProcessThreads.timer("console");
     /** A read of the history may take seconds, for which {@code garboard status} must not wait. */
     private final ScheduledExecutorService history = ProcessThreads.timer("console");
+
+    /** A page asks again when a read outlasts its timeout, and nothing cancels the earlier read. */
+    private final Semaphore historyReads = new Semaphore(8);
 
     private final TrafficMonitor traffic;
     private final FoundPrefixes prefixes;
@@ -73,7 +77,7 @@ public final class ConsoleService implements AutoCloseable {
         this.prefixes = new FoundPrefixes(keys, kubernetes, clock);
         this.space = new SpaceMonitor(keys, kubernetes, member.metrics(), clock, counting);
         this.overview = overview;
-        LiveCluster own = LiveCluster.asSeenBy(member, TIMEOUT_SECONDS);
+        LiveCluster own = LiveCluster.asSeenBy(member, TIMEOUT_SECONDS, REVISIONS_MAX);
         this.objects = new ObjectHistory(own, kubernetes, REVISIONS_MAX, HeapLimit.CONSOLE_HISTORY.value());
         this.changes = new RecentChanges(own, REVISIONS_MAX);
     }
@@ -108,13 +112,21 @@ public final class ConsoleService implements AutoCloseable {
 
     public void object(RequestContext context, ObjectRequest request, ResponseCallback<ObjectResponse> callback) {
         if (permits(context, callback)) {
-            respond(submit(history, () -> objects.of(request.getKey())), callback);
+            readHistory(() -> objects.of(request.getKey()), callback);
         }
     }
 
     public void changes(RequestContext context, ChangesRequest request, ResponseCallback<ChangesResponse> callback) {
         if (permits(context, callback)) {
-            respond(submit(history, () -> changes.of(request)), callback);
+            readHistory(() -> changes.of(request), callback);
+        }
+    }
+
+    private <T> void readHistory(Callable<T> read, ResponseCallback<T> callback) {
+        if (historyReads.tryAcquire()) {
+            respond(submit(history, read).whenComplete((response, failure) -> historyReads.release()), callback);
+        } else {
+            callback.fail(EtcdError.TOO_MANY_REQUESTS);
         }
     }
 

@@ -33,7 +33,7 @@ class ConsoleHistoryTest {
     void start(@TempDir Path directory) throws Exception {
         member = MemberUnderTest.plain(directory);
         store = new Store(member.member);
-        own = LiveCluster.asSeenBy(member.member, 120);
+        own = LiveCluster.asSeenBy(member.member, 120, Long.MAX_VALUE);
     }
 
     @AfterEach

@@ -71,10 +71,17 @@ final class LatestVersions implements ChangeLog.Printer {
     }
 
     ObjectResponse.Builder response() {
+        // A small value can be long as YAML.
+        long chars = 0;
         for (Kept kept : latest) {
+            if (chars > bytesMax && response.getVersionsCount() >= 2) {
+                response.setLeftOut(response.getLeftOut() + 1);
+                continue;
+            }
             String yaml = kept.shown().isEmpty() ? "" : ObjectText.yaml(kept.shown());
             ObjectVersion.Builder version =
                     kept.version().setYaml(SECRET.matcher(yaml).find() ? "" : yaml);
+            chars += version.getYaml().length() + version.getSummary().length();
             response.addVersions(version);
             if (version.getBytes() > 0 && version.getYaml().isEmpty()) {
                 response.setSecret(true);

@@ -36,6 +36,7 @@ public final class LiveCluster {
     private final Connection connection;
     private final long timeoutSeconds;
     private final boolean isSerializable;
+    private final long searchedRevisionsMax;
 
     /** Receives each key-value pair, and returns whether to continue. */
     public interface Visitor {
@@ -52,18 +53,19 @@ public final class LiveCluster {
     }
 
     public LiveCluster(Connection connection, long timeoutSeconds) {
-        this(connection, timeoutSeconds, false);
+        this(connection, timeoutSeconds, false, Long.MAX_VALUE);
     }
 
-    private LiveCluster(Connection connection, long timeoutSeconds, boolean isSerializable) {
+    private LiveCluster(Connection connection, long timeoutSeconds, boolean isSerializable, long searchedRevisionsMax) {
+        this.searchedRevisionsMax = searchedRevisionsMax;
         this.connection = connection;
         this.timeoutSeconds = timeoutSeconds;
         this.isSerializable = isSerializable;
     }
 
     /** Reads what one member has, which needs no quorum and may be stale. Not for planning writes. */
-    public static LiveCluster asSeenBy(Member member, long timeoutSeconds) {
-        return new LiveCluster(() -> member, timeoutSeconds, true);
+    public static LiveCluster asSeenBy(Member member, long timeoutSeconds, long searchedRevisionsMax) {
+        return new LiveCluster(() -> member, timeoutSeconds, true, searchedRevisionsMax);
     }
 
     private Member member() throws IOException {
@@ -105,7 +107,7 @@ public final class LiveCluster {
                 long oldest = oldestRevision(range.start(), last);
                 forEach(range, oldest, first);
                 if (found.isEmpty()) {
-                    replay(range, oldest, last, first);
+                    replay(range, Math.max(oldest, last - searchedRevisionsMax), last, first);
                 }
             }
         } catch (IOException e) {

@@ -26,6 +26,9 @@ public final class ChangeLog implements Segment.Listener {
     /** All that is decoded of a kind that is newer than this release. */
     private static final Set<Object> HEAD = Set.of("apiVersion", "kind", "metadata");
 
+    /** Decoding stops after this many values, so a smaller object is always decoded to its end. */
+    private static final int WHOLLY_DECODED_BYTES = 1 << 17;
+
     private final Selection selection;
     private final LastValues values;
     private final Printer printer;
@@ -178,7 +181,8 @@ public final class ChangeLog implements Segment.Listener {
             details = List.of("cannot be compared with the version before");
         } else if (type == Change.Type.UPDATED
                 && fields.isEmpty()
-                && HEAD.containsAll(after.fields().keySet())) {
+                && (HEAD.containsAll(after.fields().keySet())
+                        || row.kv().getValue().size() > WHOLLY_DECODED_BYTES)) {
             details = List.of("no change in what can be decoded");
         }
         KubernetesObject manager = type == Change.Type.TERMINATING ? KubernetesObject.NONE : manager(before, after);

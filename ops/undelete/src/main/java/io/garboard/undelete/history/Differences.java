@@ -1,5 +1,6 @@
 package io.garboard.undelete.history;
 
+import com.google.common.base.Ascii;
 import io.garboard.kubernetes.KubernetesObject;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,6 +15,10 @@ final class Differences {
     private static final Set<String> BOOKKEEPING =
             Set.of("metadata.generation", "metadata.managedFields", "metadata.resourceVersion");
 
+    // Anyone who may write an object chooses its fields, and the console compares them in the member.
+    private static final int FIELDS_MAX = 1_000;
+    private static final int PATH_CHARS_MAX = 512;
+
     private final boolean showValues;
     private final List<Difference> found = new ArrayList<>();
 
@@ -24,11 +29,15 @@ final class Differences {
     static List<Difference> of(KubernetesObject before, KubernetesObject after, boolean showValues) {
         Differences differences = new Differences(showValues);
         differences.compare("", before.fields(), after.fields());
+        if (differences.found.size() > FIELDS_MAX) {
+            differences.found.set(FIELDS_MAX, new Difference("(further fields)", Difference.Type.CHANGED, null, null));
+        }
         return differences.found;
     }
 
-    private void compare(String path, @Nullable Object before, @Nullable Object after) {
-        if (Objects.equals(before, after) || BOOKKEEPING.contains(path)) {
+    private void compare(String whole, @Nullable Object before, @Nullable Object after) {
+        String path = Ascii.truncate(whole, PATH_CHARS_MAX, "...");
+        if (found.size() > FIELDS_MAX || Objects.equals(before, after) || BOOKKEEPING.contains(path)) {
             return;
         }
         if (Objects.requireNonNullElse(before, Map.of()) instanceof Map<?, ?> old
@@ -56,7 +65,7 @@ final class Differences {
             oldEnd--;
             nowEnd--;
         }
-        for (int i = 0; i < Math.max(oldEnd, nowEnd); i++) {
+        for (int i = 0; i < Math.max(oldEnd, nowEnd) && found.size() <= FIELDS_MAX; i++) {
             String item = path + "[" + i + "]";
             if (i < oldEnd && i < nowEnd) {
                 compare(item, old.get(i), now.get(i));

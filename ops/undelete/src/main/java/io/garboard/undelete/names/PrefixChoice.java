@@ -43,8 +43,11 @@ public final class PrefixChoice {
 
     /** Whether a value below {@code namespaces/} is kube-apiserver's. Other applications use that word too. */
     public static boolean isNamespace(ByteString value) {
+        KubernetesObject head = KubernetesObject.headOf(value);
+        // Custom resources may have that kind too, in a group of their own.
         return KubernetesObject.isEncrypted(value)
-                || KubernetesObject.headOf(value).text("kind").equals("Namespace");
+                || (head.text("kind").equals("Namespace")
+                        && !head.text("apiVersion").contains("/"));
     }
 
     /** Returns the control plane that has the key, or the default if the key is not Kubernetes'. */

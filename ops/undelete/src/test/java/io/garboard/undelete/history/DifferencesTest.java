@@ -4,6 +4,8 @@ import static com.google.protobuf.ByteString.copyFromUtf8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.garboard.kubernetes.KubernetesObject;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class DifferencesTest {
@@ -43,6 +45,19 @@ class DifferencesTest {
         assertThat(Differences.of(object("}"), object("}, 'emptyDir':{}"), true))
                 .extracting(Difference::path)
                 .containsExactly("emptyDir");
+    }
+
+    @Test
+    void manyFieldsBelowALongNameTakeLittleMemory() {
+        String fields =
+                IntStream.range(0, 5_000).mapToObj(i -> "'f" + i + "':VALUE").collect(Collectors.joining(","));
+        String spec = "}, '" + "x".repeat(40_000) + "':{" + fields + "}";
+
+        assertThat(Differences.of(object(spec.replace("VALUE", "1")), object(spec.replace("VALUE", "2")), true))
+                .hasSize(1_001)
+                .allMatch(field -> field.path().length() <= 512)
+                .last()
+                .returns("(further fields)", Difference::path);
     }
 
     @Test
