@@ -13,6 +13,7 @@ import io.garboard.server.wiring.ImportChecks;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.file.Files;
@@ -61,7 +62,7 @@ class InitCommandTest {
     }
 
     private void initStoppedMember() throws IOException {
-        silent.bind(new InetSocketAddress("127.0.0.1", 0));
+        silent.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
         ok("init KIT --member m1=127.0.0.1:" + silent.getLocalPort());
     }
 
@@ -473,7 +474,7 @@ class InitCommandTest {
 
     @Test
     void preflightTakesEtcdsFileWithoutDataForAFailedImport() throws IOException {
-        silent.bind(new InetSocketAddress("127.0.0.1", 0));
+        silent.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
         Files.writeString(parent.resolve("etcd.yaml"), """
                 data-dir: %s/mistyped
                 listen-client-urls: http://127.0.0.1:0

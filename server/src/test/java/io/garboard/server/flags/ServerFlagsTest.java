@@ -126,6 +126,7 @@ class ServerFlagsTest {
             "backend-option",
             "encryption-config",
             "backup-config",
+            "witness",
             "console-listen-url",
             "console-token-file",
             "client-cert-allowed-cn",
