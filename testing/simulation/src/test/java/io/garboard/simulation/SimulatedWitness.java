@@ -25,7 +25,7 @@ final class SimulatedWitness {
     private static final long MILLI = 1_000_000L;
     private static final long SECOND = 1_000_000_000L;
 
-    private record File(byte[] content, long createdNanos) {}
+    private record File(String text, long createdNanos) {}
 
     private final Simulation simulation;
     private final SplittableRandom random;
@@ -91,14 +91,10 @@ final class SimulatedWitness {
 
     private String newest() {
         return files.values().stream()
-                .filter(file -> !text(file).startsWith("trial"))
+                .filter(file -> !file.text().startsWith("trial"))
                 .max((one, other) -> Long.compare(one.createdNanos(), other.createdNanos()))
-                .map(SimulatedWitness::text)
+                .map(File::text)
                 .orElse("");
-    }
-
-    private static String text(File file) {
-        return new String(file.content(), StandardCharsets.US_ASCII);
     }
 
     /** Liveness: a pair becomes redundant, and then takes writes within 5 seconds of a failure, whichever it is. */
@@ -192,15 +188,15 @@ final class SimulatedWitness {
     }
 
     private boolean land(long memberId, String name, byte[] content) {
-        File file = new File(content, simulation.schedule.nowNanos());
+        File file = new File(new String(content, StandardCharsets.US_ASCII), simulation.schedule.nowNanos());
         if (files.putIfAbsent(name, file) != null) {
             return false;
         }
         simulation.trace.add(
-                memberId, "WITNESS", name.substring(25) + " " + text(file).strip());
-        claims += text(file).startsWith("ONE") ? 1 : 0;
-        releases += text(file).startsWith("BOTH") ? 1 : 0;
-        endedSeries += text(file).startsWith("ENDED") ? 1 : 0;
+                memberId, "WITNESS", name.substring(25) + " " + file.text().strip());
+        claims += file.text().startsWith("ONE") ? 1 : 0;
+        releases += file.text().startsWith("BOTH") ? 1 : 0;
+        endedSeries += file.text().startsWith("ENDED") ? 1 : 0;
         return true;
     }
 
@@ -244,7 +240,7 @@ final class SimulatedWitness {
             if (file == null) {
                 throw new NoSuchFileException(name);
             }
-            return new ByteArrayInputStream(file.content());
+            return new ByteArrayInputStream(file.text().getBytes(StandardCharsets.US_ASCII));
         }
 
         @Override
@@ -252,7 +248,8 @@ final class SimulatedWitness {
             reach();
             return files.entrySet().stream()
                     .filter(file -> file.getValue().createdNanos() <= simulation.schedule.nowNanos() - staleNanos)
-                    .map(file -> new StoredFile(file.getKey(), file.getValue().content().length))
+                    .map(file ->
+                            new StoredFile(file.getKey(), file.getValue().text().length()))
                     .toList();
         }
 
