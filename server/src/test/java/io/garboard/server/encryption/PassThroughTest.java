@@ -62,6 +62,8 @@ class PassThroughTest {
                     .isLessThan(deadline);
             TimeUnit.MILLISECONDS.sleep(5);
         }
+        // The apply loop shows the state just before it tells the encryption layer, and this write follows both.
+        assertThat(Requests.put(member.member, "other", "")).isEqualTo("ok");
     }
 
     @Test
