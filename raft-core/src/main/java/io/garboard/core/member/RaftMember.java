@@ -225,7 +225,7 @@ public final class RaftMember implements Member, AutoCloseable {
             }
             addresses.refresh();
             removal.check();
-            endForcedOut();
+            fenceFormerMembers();
             memberStorage.voters(state.members().voters().size());
         });
         memberStorage.voters(state.members().voters().size());
@@ -277,7 +277,7 @@ public final class RaftMember implements Member, AutoCloseable {
             throw e;
         }
         snapshots.attach(node);
-        endForcedOut();
+        fenceFormerMembers();
         state.hub().start(environment.threads());
         services = new MemberServices(config, environment, state, node, snapshots, scheduler, faults);
         restoreBump = new RestoreBump(
@@ -338,9 +338,9 @@ public final class RaftMember implements Member, AutoCloseable {
                 (nanoClock.getAsLong() - startNanos) / 1_000_000);
     }
 
-    private void endForcedOut() {
+    private void fenceFormerMembers() {
         if (witness != null) {
-            witness.endForcedOut();
+            witness.fenceFormerMembers();
         }
     }
 

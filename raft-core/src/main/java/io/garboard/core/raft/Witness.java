@@ -112,8 +112,8 @@ public final class Witness {
             claim(found);
         } else if (wantsRelease() && needsRelease(found)) {
             release(found);
-        } else if (isAlone && found.number() == 0) {
-            // The series is new, as after a learner's removal. Without a record, this member could not restart alone.
+        } else if (isAlone && (found.number() == 0 || found.kind() == Kind.SUSPENDED)) {
+            // After a learner's removal or a restore drill, no record lets this member restart alone.
             claim(found);
         }
     }
@@ -183,7 +183,7 @@ public final class Witness {
     }
 
     private static boolean needsRelease(WitnessRecord found) {
-        return found.kind() == Kind.ONE || found.kind() == Kind.TRIED;
+        return found.kind() == Kind.ONE || found.kind() == Kind.TRIED || found.kind() == Kind.SUSPENDED;
     }
 
     /**

@@ -18,6 +18,8 @@ public record WitnessRecord(String series, long number, Kind kind, long holderId
         TRIED,
         BOTH,
         ONE,
+        /** Nobody, until a release or the claim of a leader that is alone: a restored cluster uses the store. */
+        SUSPENDED,
         /** Nobody, for good: a new cluster was forced without one of the two. */
         ENDED
     }

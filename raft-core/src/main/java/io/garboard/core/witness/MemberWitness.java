@@ -4,6 +4,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.garboard.core.cluster.ClusterMember;
 import io.garboard.core.command.MembershipChange;
 import io.garboard.core.membership.ClusterMembership;
+import io.garboard.core.membership.ClusterOrigin;
 import io.garboard.core.node.PeerPositions;
 import io.garboard.core.node.WitnessPort;
 import io.garboard.core.raft.WitnessRecord;
@@ -15,6 +16,7 @@ import io.garboard.core.wal.WalIdentity;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
@@ -27,14 +29,16 @@ public final class MemberWitness implements WitnessPort, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(MemberWitness.class);
 
-    private static final long END_RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final WalIdentity self;
     private final ClusterMembership members;
     private final String location;
     private final Function<Throwable, String> errorText;
     private final WitnessFiles files;
+    private final FormerSeries former;
     private final Worker worker;
+    private final AtomicBoolean hasSuspendedOthers = new AtomicBoolean();
 
     private volatile @Nullable WitnessRecord newest;
     private volatile String obstacle = "it has not been read yet";
@@ -49,6 +53,7 @@ public final class MemberWitness implements WitnessPort, AutoCloseable {
         this.members = members;
         this.location = store.location();
         this.files = new WitnessFiles(store, self.memberId(), random);
+        this.former = new FormerSeries(new WitnessFiles(store, self.memberId(), random));
         this.errorText = store.errorText();
         this.worker = threads.worker("witness", 1, Integer.MAX_VALUE);
     }
@@ -146,31 +151,30 @@ public final class MemberWitness implements WitnessPort, AutoCloseable {
     }
 
     /**
-     * Ends the series of the members that a forced new cluster has left out, which could otherwise return and go on
-     * alone. Retries in the background until the store responds. Call at the start, and after each change.
+     * Keeps the members from before a forced new cluster or a restore from going on alone. Retries in the background
+     * until the store responds. Call at the start, and after each change of the members.
      */
-    public void endForcedOut() {
+    public void fenceFormerMembers() {
         if (members.removedIds().stream().anyMatch(members::isForcedOut)) {
-            worker.execute(this::tryEndingForcedOut);
+            worker.execute(() -> untilDone(() -> former.endForcedOut(prefixOfCluster(), members::isForcedOut)));
+        }
+        // Without its nonce, the cluster would take its own series for another's.
+        ClusterOrigin origin = members.origin();
+        if (origin.restoreDigest() != 0 && origin.nonce() != 0 && !hasSuspendedOthers.getAndSet(true)) {
+            worker.execute(() -> untilDone(() -> former.suspendOtherClusters(prefixOfCluster())));
         }
     }
 
-    private void tryEndingForcedOut() {
+    private interface StoreCall {
+        void run() throws IOException;
+    }
+
+    private void untilDone(StoreCall call) {
         try {
-            List<Series.Name> records = files.list(prefixOfCluster(), prefixOfCluster());
-            for (Series series : records.stream()
-                    .filter(name -> name.voters().stream().anyMatch(members::isForcedOut))
-                    .map(Series.Name::series)
-                    .distinct()
-                    .toList()) {
-                if (records.stream().noneMatch(name -> name.series().equals(series) && name.number() == Series.LAST)) {
-                    var unused = files.create(WitnessRecord.of(series.prefix(), Series.LAST, Kind.ENDED));
-                    LOG.info("witness: the members that were forced out can no longer go on alone");
-                }
-            }
+            call.run();
         } catch (IOException | RuntimeException e) {
             // The backups report the store's outage.
-            worker.executeAfter(END_RETRY_NANOS, this::tryEndingForcedOut);
+            worker.executeAfter(RETRY_NANOS, () -> untilDone(call));
         }
     }
 
@@ -190,6 +194,11 @@ public final class MemberWitness implements WitnessPort, AutoCloseable {
         } else if (known.kind() == Kind.ENDED) {
             return new WitnessStatus(
                     WitnessStatus.State.UNUSABLE, other, "a new cluster was forced without this member");
+        } else if (known.kind() == Kind.SUSPENDED) {
+            return new WitnessStatus(
+                    WitnessStatus.State.UNUSABLE,
+                    other,
+                    "a restored cluster uses the store, and may have replaced this one. If so, stop this member");
         }
         boolean isReady = known.kind() == Kind.BOTH && obstacle.isEmpty();
         return new WitnessStatus(isReady ? WitnessStatus.State.READY : WitnessStatus.State.UNUSABLE, other, obstacle);

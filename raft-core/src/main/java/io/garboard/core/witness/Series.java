@@ -19,6 +19,9 @@ import java.util.regex.Pattern;
  */
 record Series(String prefix) {
 
+    /** The start of the names of all clusters' files. */
+    static final String PREFIX = "witness_";
+
     /** The number of the record that ends a series. No claim can follow it. */
     static final long LAST = 9_999_999_999L;
 
@@ -42,7 +45,7 @@ record Series(String prefix) {
     /** Returns the start of the names of all series of a cluster. Its id alone would repeat after a restore. */
     static String prefixOfCluster(long clusterId, ClusterMembership members, String location) {
         String identity = Long.toHexString(clusterId) + " " + members.origin() + " " + location;
-        return "witness_" + HexFormat.of().formatHex(KeyValueRow.sha256(identity.getBytes(UTF_8)), 0, 8) + "_";
+        return PREFIX + HexFormat.of().formatHex(KeyValueRow.sha256(identity.getBytes(UTF_8)), 0, 8) + "_";
     }
 
     static Series of(String prefixOfCluster, long one, long other, int removed) {

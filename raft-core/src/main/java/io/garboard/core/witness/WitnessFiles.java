@@ -22,7 +22,7 @@ import java.util.regex.Pattern;
 final class WitnessFiles {
 
     private static final Pattern LINE =
-            Pattern.compile("(BOTH|ONE|ENDED) ([0-9a-f]{1,16}) (\\d{1,18}) (\\d{1,18}) [0-9a-f]+\n");
+            Pattern.compile("(BOTH|ONE|SUSPENDED|ENDED) ([0-9a-f]{1,16}) (\\d{1,18}) (\\d{1,18}) [0-9a-f]+\n");
     private static final int LINE_BYTES_MAX = 200;
 
     /** The newest record, and why it is of no use, if it is not. */
@@ -102,7 +102,7 @@ final class WitnessFiles {
         return Series.Name.parse(after).map(Series.Name::number).orElse(0L);
     }
 
-    private WitnessRecord parse(Series series, long number) throws IOException {
+    WitnessRecord parse(Series series, long number) throws IOException {
         Matcher fields = LINE.matcher(content(series.record(number)));
         if (!fields.matches()) {
             throw new IOException("it is damaged");

@@ -69,7 +69,7 @@ final class CoreWitness {
         return all.size() > hidden ? all.get(all.size() - 1 - hidden) : WitnessRecord.of(series, 0, Kind.TRIED);
     }
 
-    private boolean create(WitnessRecord record) {
+    boolean create(WitnessRecord record) {
         List<WitnessRecord> all = records.computeIfAbsent(record.series(), series -> new ArrayList<>());
         if (record.number() != all.size() + 1) {
             return false;

@@ -46,6 +46,39 @@ class WitnessTest {
         assertThat(store.newest("0", 0).number()).isOne();
     }
 
+    private void suspend() {
+        assertThat(store.create(WitnessRecord.of("0", store.newest("0", 0).number() + 1, Kind.SUSPENDED)))
+                .isTrue();
+    }
+
+    @Test
+    void nobodyGoesOnAloneAfterARestore() {
+        cluster.cutOff(2);
+        suspend();
+        run(300);
+
+        assertThat(store.claims).isZero();
+    }
+
+    @Test
+    void aPairThatRunsBesideARestoredCopyBecomesRedundantAgain() {
+        suspend();
+        run(100);
+
+        assertThat(store.newest("0", 0).kind()).isEqualTo(Kind.BOTH);
+    }
+
+    @Test
+    void aMemberThatRunsAloneBesideARestoredCopyCanStillRestart() {
+        letOneGoOnAlone();
+        suspend();
+        run(100);
+        one.crash(one.applied.size());
+        run(100);
+
+        assertThat(one.core().witness().isAlone()).isTrue();
+    }
+
     @Test
     void aLeaderGoesOnWithoutAFollowerWhoseDiskHangs() {
         two.fsyncHangs = true;

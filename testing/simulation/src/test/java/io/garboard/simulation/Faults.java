@@ -55,6 +55,7 @@ final class Faults {
         }
         if (simulation.witness != null) {
             often(6, () -> simulation.witness.breakFor(2 * span()));
+            often(2, simulation.witness::startARestoredCopy);
             often(3, this::stayAway);
         }
         often(3, this::slowDisk);

@@ -14,16 +14,22 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.NoSuchFileException;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /** The backup store as a witness: slow, away for some members, with stale listings, lost replies and late requests. */
 final class SimulatedWitness {
 
     private static final long MILLI = 1_000_000L;
     private static final long SECOND = 1_000_000_000L;
+
+    private static final Pattern RECORD = Pattern.compile("(.*_)(\\d{10})");
 
     private record File(String text, long createdNanos) {}
 
@@ -42,6 +48,7 @@ final class SimulatedWitness {
     int lateRecords;
     int survivals;
     int endedSeries;
+    int suspensions;
 
     SimulatedWitness(Simulation simulation, SplittableRandom random) {
         this.simulation = simulation;
@@ -63,6 +70,23 @@ final class SimulatedWitness {
                 "store: away for " + awayFor + ", delay " + delayNanosMax / MILLI + " ms, stale for "
                         + staleNanos / MILLI + " ms, loses replies: " + losesReplies);
         simulation.schedule.after(nanos, this::mend);
+    }
+
+    /** A restored copy of the cluster starts on the same store, as in a drill. */
+    void startARestoredCopy() {
+        Map<String, Long> newest = new TreeMap<>();
+        for (String name : files.keySet()) {
+            Matcher record = RECORD.matcher(name);
+            if (record.matches()) {
+                newest.put(record.group(1), Long.parseLong(record.group(2)));
+            }
+        }
+        newest.forEach((series, number) -> {
+            if (number < 9_999_999_999L) {
+                byte[] content = "SUSPENDED 0 0 0 0\n".getBytes(StandardCharsets.US_ASCII);
+                suspensions += land(0, String.format(Locale.ROOT, "%s%010d", series, number + 1), content) ? 1 : 0;
+            }
+        });
     }
 
     void mend() {

@@ -19,6 +19,7 @@ final class Tally {
             add("releases", witness.releases);
             add("files that landed late", witness.lateRecords);
             add("lasting failures survived", witness.survivals);
+            add("series suspended by a restore", witness.suspensions);
             add("series ended by force", witness.endedSeries);
             add("snapshots installed", snapshots.installed);
             add("lost disks", simulation.lostDisks);

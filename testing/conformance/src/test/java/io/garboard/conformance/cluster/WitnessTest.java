@@ -63,6 +63,50 @@ class WitnessTest extends SelfManagedMembers {
         theStaleMemberIsTheWayOut(one, two);
     }
 
+    @Test
+    void aRestoreFencesALostMemberButNotAPairThatRuns() throws Exception {
+        useBackups();
+        String backups = flags.get(0);
+        flags.add("--witness");
+        prepare(ServerKind.GARBOARD_LMDB, ServerKind.GARBOARD_LMDB);
+        ServerProcess one = members.get(0);
+        ServerProcess two = members.get(1);
+        start(one);
+        start(two);
+        awaitRedundancy();
+        putOnce(one, "k1");
+        awaitBackup();
+
+        try (ServerProcess drill = ServerProcess.prepare(ServerKind.GARBOARD_LMDB, backups, "--witness");
+                ServerProcess successor = ServerProcess.prepare(ServerKind.GARBOARD_LMDB, backups, "--witness")) {
+            restore(backups, drill);
+            restore(backups, successor);
+            drill.start();
+            awaitLog(drill, "no member from before the restore");
+            drill.kill();
+            Await.until(PATIENCE, this::logs, () -> logs().contains("record 3 lets either member go on alone"));
+            two.kill();
+            putOnce(one, "k2");
+            one.kill();
+
+            successor.start();
+            awaitLog(successor, "no member from before the restore");
+            start(one);
+            awaitStatus(one, "a restored cluster uses the store", "no_quorum");
+        }
+    }
+
+    private static void restore(String backups, ServerProcess into) throws Exception {
+        Tool.GARBOARD.output(
+                "backup",
+                "restore",
+                backups,
+                "--name=" + into.name(),
+                "--initial-advertise-peer-urls=" + into.peerUrl(),
+                "--initial-cluster=" + into.name() + "=" + into.peerUrl(),
+                "--data-dir=" + into.dataDirectory());
+    }
+
     private void theStaleMemberWaits(ServerProcess alone, ServerProcess stale) throws Exception {
         try (Prometheus prometheus = Prometheus.watching(directory, List.copyOf(metrics.values()))) {
             stale.kill();
