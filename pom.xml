@@ -667,6 +667,8 @@
           <showWarnings>true</showWarnings>
           <compilerArgs>
             <arg>-Xlint:${javac.lint}</arg>
+            <!-- Otherwise each concatenation of strings generates classes when it first runs. -->
+            <arg>-XDstringConcat=inline</arg>
           </compilerArgs>
         </configuration>
       </plugin>
