@@ -1,6 +1,7 @@
 package io.garboard.proxy.tls;
 
 import com.linecorp.armeria.common.TlsKeyPair;
+import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslHandler;
@@ -14,6 +15,7 @@ import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Properties;
+import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
@@ -26,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class TlsEngine {
     private static final String ENGINE = "com.linecorp.armeria.tlsEngineType";
+    private static final String KEY_STORE_ROUNDS = "keystore.pkcs12.keyPbeIterationCount";
 
     /** A session timeout that disables TLS 1.3 resumption: the JDK discards tickets if the timeout exceeds a week. */
     private static final long NO_TICKETS_SECONDS = Duration.ofDays(8).toSeconds();
@@ -47,8 +50,7 @@ public final class TlsEngine {
     /** Loads the TLS classes in advance, to speed up the first handshake. */
     public static void preload() {
         try {
-            // Initializing JdkSslServerContext runs a self-test, which is the slowest step of a startup with TLS.
-            Class.forName("io.netty.handler.ssl.JdkSslServerContext");
+            loadNettysServerContext();
             SSLContext context = SSLContext.getInstance("TLS");
             context.init(null, new TrustManager[0], null);
             SSLEngine engine = context.createSSLEngine();
@@ -56,6 +58,18 @@ public final class TlsEngine {
             engine.beginHandshake();
         } catch (ClassNotFoundException | GeneralSecurityException | SSLException e) {
             // Preloading is optional. A real problem is reported when the certificates are loaded.
+        }
+    }
+
+    /** That class tests itself with a key store in memory, whose password would be hashed 20,000 times. */
+    private static void loadNettysServerContext() throws ClassNotFoundException {
+        boolean isLowered = System.getProperties().putIfAbsent(KEY_STORE_ROUNDS, "1") == null;
+        try {
+            Class.forName("io.netty.handler.ssl.JdkSslServerContext");
+        } finally {
+            if (isLowered) {
+                System.clearProperty(KEY_STORE_ROUNDS);
+            }
         }
     }
 
@@ -89,13 +103,11 @@ public final class TlsEngine {
     static void verifyKeyPair(TlsKeyPair pair, TlsConfig config, boolean listens) throws IOException {
         List<EmbeddedChannel> ends = List.of(new EmbeddedChannel(), new EmbeddedChannel());
         try {
-            SslContextBuilder server =
-                    SslContextBuilder.forServer(new TlsIdentity(pair)).sslProvider(SslProvider.JDK);
             SslContextBuilder client = SslContextBuilder.forClient()
                     .sslProvider(SslProvider.JDK)
                     .trustManager(InsecureTrustManagerFactory.INSTANCE);
-            var unused = begin(ends.get(0), listens ? server(server, config, pair) : server);
-            Future<?> handshake = begin(ends.get(1), listens ? client(client, config, null) : client);
+            var unused = begin(ends.get(0), listens ? listenerEngine(pair, config) : defaultEngine(pair));
+            Future<?> handshake = begin(ends.get(1), engine(listens ? client(client, config, null) : client));
             boolean delivered = true;
             while (delivered && !handshake.isDone()) {
                 delivered = deliver(ends.get(1), ends.get(0)) || deliver(ends.get(0), ends.get(1));
@@ -103,7 +115,7 @@ public final class TlsEngine {
             if (!handshake.isSuccess()) {
                 throw new SSLException("the handshake did not finish", handshake.cause());
             }
-        } catch (SSLException | RuntimeException e) {
+        } catch (SSLException | GeneralSecurityException | RuntimeException e) {
             throw unusableKeyPair(config, e);
         } finally {
             for (EmbeddedChannel end : ends) {
@@ -127,8 +139,25 @@ public final class TlsEngine {
                 config.keyFile());
     }
 
-    private static Future<?> begin(EmbeddedChannel channel, SslContextBuilder context) throws SSLException {
-        SslHandler handler = context.build().newHandler(channel.alloc());
+    private static SSLEngine listenerEngine(TlsKeyPair pair, TlsConfig config) throws SSLException {
+        return engine(server(SslContextBuilder.forServer(new TlsIdentity(pair)), config, pair));
+    }
+
+    /** Does without Netty's server context, whose first use would take a tenth of a command's time. */
+    private static SSLEngine defaultEngine(TlsKeyPair pair) throws GeneralSecurityException {
+        SSLContext context = SSLContext.getInstance("TLS");
+        context.init(new KeyManager[] {new TlsIdentity(pair)}, new TrustManager[0], null);
+        SSLEngine engine = context.createSSLEngine();
+        engine.setUseClientMode(false);
+        return engine;
+    }
+
+    private static SSLEngine engine(SslContextBuilder context) throws SSLException {
+        return context.build().newEngine(ByteBufAllocator.DEFAULT);
+    }
+
+    private static Future<?> begin(EmbeddedChannel channel, SSLEngine engine) {
+        SslHandler handler = new SslHandler(engine);
         handler.setHandshakeTimeoutMillis(0);
         channel.pipeline().addLast(handler);
         return handler.handshakeFuture();
