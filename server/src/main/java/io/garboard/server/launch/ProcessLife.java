@@ -36,6 +36,7 @@ record ProcessLife(LoggingConfig logging, Start start) {
             if (!systemd.isEmpty()) {
                 SystemdNotification.ready(systemd);
             }
+            JvmTimeSlices.lengthen();
             shutdown.awaitEnd();
             return ExitCode.OK;
         } catch (StartException | ConfigException e) {
