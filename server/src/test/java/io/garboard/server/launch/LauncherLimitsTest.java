@@ -57,10 +57,10 @@ class LauncherLimitsTest {
     }
 
     @Test
-    void withoutALimitG1KeepsItsOwnMarkingThreshold(@TempDir Path root) throws Exception {
+    void withoutALimitG1AdaptsItsMarkingThreshold(@TempDir Path root) throws Exception {
         assertThat(launch(root, "0::/", "memory.max", "max", ""))
                 .contains("UseG1GC", "MinHeapFreeRatio=10")
-                .doesNotContain("IHOP", "InitiatingHeapOccupancyPercent");
+                .doesNotContain("G1UseAdaptiveIHOP");
     }
 
     @Test
