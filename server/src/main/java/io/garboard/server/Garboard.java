@@ -145,7 +145,11 @@ public final class Garboard {
             MemberAssembly assembly = MemberAssembly.warmingUp(true);
             ServerConfig config = ConfigLoader.validate(ConfigLoader.parse(setup.flags(), Map.of()));
             return new ServerProcess(config, assembly, new HaltingFaultHandler(), out, startNanos).rehearse(server -> {
-                RehearsalRequests.send(setup, server.clientUrls().get(0));
+                String url = server.clientUrls().get(0);
+                RehearsalRequests.send(setup, url);
+                for (List<String> command : setup.commands(url)) {
+                    var unused = Commands.run(command, Map.of(), out, err);
+                }
                 MemberAssembly.requestMembers(setup.peerUrl());
             });
         } catch (FlagException e) {

@@ -5,7 +5,6 @@ import io.garboard.config.ErrorText;
 import io.garboard.config.Printable;
 import io.garboard.server.flags.Suggestions;
 import io.garboard.server.launch.ExitCode;
-import io.garboard.server.launch.Version;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.io.PrintWriter;
@@ -23,7 +22,6 @@ import org.jspecify.annotations.Nullable;
 import picocli.AutoComplete;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParameterException;
@@ -114,6 +112,7 @@ public final class Commands implements Runnable {
         all.put("space", SpaceCommand::new);
         all.put("top", TopCommand::new);
         all.put("create-secrets", () -> new CreateSecretsCommand(environment));
+        all.put("version", VersionCommand::new);
         return all;
     }
 
@@ -166,20 +165,6 @@ public final class Commands implements Runnable {
     int bench() {
         commands.getErr().println("the benchmark is a separate program: run bin/garboard bench");
         return ExitCode.USAGE;
-    }
-
-    @Command(description = "Print the version.")
-    void version(@Mixin Output output) {
-        Version version = Version.current();
-        output.formatted(
-                output.isJson()
-                        ? Output.object()
-                                .put("garboard", version.garboard())
-                                .put("etcdApi", Version.ETCD)
-                                .put("gitSha", version.revision())
-                                .put("java", Runtime.version().toString())
-                                .toString()
-                        : version.text());
     }
 
     @Command(description = "Print the completion script for bash and zsh.")

@@ -86,14 +86,22 @@ public final class RehearsalRequests {
                         .setRevision(updated)
                         .setPhysical(true)
                         .build());
+        guarded(pod, guarded(pod, created, put(pod, podNamed('a'))), put(pod, podNamed('b')));
+    }
+
+    /** Returns a Pod that has only a name, in the protobuf that kube-apiserver stores. */
+    private static ByteString podNamed(char name) {
+        return copyFromUtf8("k8s\0\n\t\n\2v1\22\3Pod\22\5\n\3\n\1" + name);
     }
 
     private static RequestOp put(ByteString key) {
+        return put(key, ByteString.copyFrom(new byte[2048]));
+    }
+
+    private static RequestOp put(ByteString key, ByteString value) {
         return RequestOp.newBuilder()
-                .setRequestPut(PutRequest.newBuilder()
-                        .setKey(key)
-                        .setValue(ByteString.copyFrom(new byte[2048]))
-                        .setLease(LEASE))
+                .setRequestPut(
+                        PutRequest.newBuilder().setKey(key).setValue(value).setLease(LEASE))
                 .build();
     }
 

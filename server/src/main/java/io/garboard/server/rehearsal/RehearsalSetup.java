@@ -12,6 +12,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.security.SecureRandom;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** The files and flags for a training run of a member, as in Kubernetes: with mutual TLS and encrypted Secrets. */
 public final class RehearsalSetup {
@@ -54,6 +55,21 @@ public final class RehearsalSetup {
                 "--trusted-ca-file=" + file("ca.crt"),
                 "--client-cert-auth",
                 "--encryption-config=" + file("encryption.yaml"));
+    }
+
+    /** Returns the commands whose start should be fast too. The help loads the classes of all others. */
+    public List<List<String>> commands(String clientUrl) {
+        List<String> connection = List.of(
+                "--endpoints=" + clientUrl,
+                "--cacert=" + file("ca.crt"),
+                "--cert=" + file("client.crt"),
+                "--key=" + file("client.key"));
+        return List.of(
+                List.of("--help"),
+                List.of("version"),
+                Stream.concat(Stream.of("status"), connection.stream()).toList(),
+                Stream.concat(Stream.of("history", "pods/default/a", "--diff"), connection.stream())
+                        .toList());
     }
 
     public String peerUrl() {
