@@ -5,7 +5,7 @@ package io.garboard.core.raft;
  *
  * @param series identifies the cluster and its two voters; opaque to Raft
  * @param number counts from 1 within the series; 0 if there is no record
- * @param holderId the member that a record of kind {@link Kind#ONE} names; otherwise 0
+ * @param holderId the member that a record of kind {@link Kind#ONE} names, also once it is suspended; otherwise 0
  * @param released an entry that was committed on both voters
  */
 public record WitnessRecord(String series, long number, Kind kind, long holderId, LogPosition released) {
@@ -36,6 +36,11 @@ public record WitnessRecord(String series, long number, Kind kind, long holderId
     /** Whether the member may have committed entries that the other lacks. */
     public boolean mayNameOnly(long memberId) {
         return namesOnly(memberId) || (number > 0 && kind != Kind.ONE && kind != Kind.BOTH);
+    }
+
+    /** Returns the next record, which lets nobody claim. It keeps who was alone, and where the last release was. */
+    public WitnessRecord suspension() {
+        return new WitnessRecord(series, number + 1, Kind.SUSPENDED, holderId, released);
     }
 
     WitnessRecord claim(long memberId) {

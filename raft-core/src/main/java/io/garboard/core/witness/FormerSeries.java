@@ -39,23 +39,30 @@ final class FormerSeries {
      * restore may be a drill: a pair that still runs writes its next record.
      */
     void suspendOtherClusters(String prefixOfCluster) throws IOException {
+        // A series without voters says that this is done. A member that returns later would suspend its successors.
+        Series done = Series.of(prefixOfCluster, 0, 0, 0);
+        if (!files.list(done.prefix(), done.prefix()).isEmpty()) {
+            return;
+        }
         for (Series.Name newest : newestRecords(Series.PREFIX)) {
-            String series = newest.series().prefix();
-            if (!series.startsWith(prefixOfCluster) && !isSuspended(newest)) {
-                if (!files.create(WitnessRecord.of(series, newest.number() + 1, Kind.SUSPENDED))) {
-                    throw new IOException("a later record exists");
-                }
-                LOG.info("witness: no member from before the restore can go on alone when it returns");
+            if (!newest.series().prefix().startsWith(prefixOfCluster)) {
+                suspend(newest);
             }
         }
+        var unused = files.create(WitnessRecord.of(done.prefix(), Series.LAST, Kind.ENDED));
+        LOG.info("witness: no member from before the restore can begin to go on alone");
     }
 
-    private boolean isSuspended(Series.Name name) {
+    private void suspend(Series.Name name) throws IOException {
+        WitnessRecord newest;
         try {
-            return files.parse(name.series(), name.number()).kind() == Kind.SUSPENDED;
+            newest = files.parse(name.series(), name.number());
         } catch (IOException e) {
             // Its own members may be able to read it.
-            return false;
+            newest = WitnessRecord.of(name.series().prefix(), name.number(), Kind.UNTRIED);
+        }
+        if (newest.kind() != Kind.SUSPENDED && !files.create(newest.suspension())) {
+            throw new IOException("a later record exists");
         }
     }
 

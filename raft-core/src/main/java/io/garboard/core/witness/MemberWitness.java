@@ -196,7 +196,7 @@ public final class MemberWitness implements WitnessPort, AutoCloseable {
                     WitnessStatus.State.UNUSABLE, other, "a new cluster was forced without this member");
         } else if (known.kind() == Kind.SUSPENDED) {
             return new WitnessStatus(
-                    WitnessStatus.State.UNUSABLE,
+                    known.holderId() == pair.other().id() ? WitnessStatus.State.BEHIND : WitnessStatus.State.UNUSABLE,
                     other,
                     "a restored cluster uses the store, and may have replaced this one. If so, stop this member");
         }

@@ -47,8 +47,7 @@ class WitnessTest {
     }
 
     private void suspend() {
-        assertThat(store.create(WitnessRecord.of("0", store.newest("0", 0).number() + 1, Kind.SUSPENDED)))
-                .isTrue();
+        assertThat(store.create(store.newest("0", 0).suspension())).isTrue();
     }
 
     @Test

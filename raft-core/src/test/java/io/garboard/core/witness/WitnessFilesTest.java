@@ -142,6 +142,24 @@ class WitnessFilesTest {
     }
 
     @Test
+    void aRestoredClusterSuspendsOthersOnceAndKeepsWhatTheirRecordsSay() throws Exception {
+        String own = Series.of("witness_11_", 1, 2, 0).prefix();
+        assertThat(one.create(claim(1, 1))).isTrue();
+        assertThat(two.create(WitnessRecord.of(own, 1, Kind.BOTH))).isTrue();
+
+        new FormerSeries(files(store, 3)).suspendOtherClusters("witness_11_");
+
+        assertThat(one.read(SERIES, -2, "m2").record())
+                .isEqualTo(new WitnessRecord(SERIES.prefix(), 2, Kind.SUSPENDED, 1, new LogPosition(7, 3)));
+        assertThat(two.read(new Series(own), 1, "m1").record().kind()).isEqualTo(Kind.BOTH);
+
+        assertThat(one.create(claim(3, 1))).isTrue();
+        new FormerSeries(files(store, 3)).suspendOtherClusters("witness_11_");
+
+        assertThat(one.read(SERIES, -2, "m2").record()).isEqualTo(claim(3, 1));
+    }
+
+    @Test
     void aDamagedRecordNamesNobodyAndCanBeFollowedAfterATrial() throws Exception {
         store.files.put(SERIES.record(3), new byte[] {1});
 
