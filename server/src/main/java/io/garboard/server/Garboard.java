@@ -148,7 +148,11 @@ public final class Garboard {
                 String url = server.clientUrls().get(0);
                 RehearsalRequests.send(setup, url);
                 for (List<String> command : setup.commands(url)) {
-                    var unused = Commands.run(command, Map.of(), out, err);
+                    int code = Commands.run(command, Map.of(), out, err);
+                    // status has other codes for the problems that it finds.
+                    if (code == ExitCode.START_FAILED || code == ExitCode.USAGE) {
+                        throw new IOException("the rehearsal of " + command.get(0) + " failed");
+                    }
                 }
                 MemberAssembly.requestMembers(setup.peerUrl());
             });

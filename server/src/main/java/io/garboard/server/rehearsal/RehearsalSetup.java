@@ -61,6 +61,7 @@ public final class RehearsalSetup {
     public List<List<String>> commands(String clientUrl) {
         List<String> connection = List.of(
                 "--endpoints=" + clientUrl,
+                "--command-timeout=1m",
                 "--cacert=" + file("ca.crt"),
                 "--cert=" + file("client.crt"),
                 "--key=" + file("client.key"));
@@ -68,7 +69,9 @@ public final class RehearsalSetup {
                 List.of("--help"),
                 List.of("version"),
                 Stream.concat(Stream.of("status"), connection.stream()).toList(),
-                Stream.concat(Stream.of("history", "pods/default/a", "--diff"), connection.stream())
+                Stream.concat(
+                                Stream.of("history", "pods/default/a", "--diff", "--temp-dir=" + directory),
+                                connection.stream())
                         .toList());
     }
 

@@ -63,6 +63,13 @@ class LauncherLimitsTest {
                 .doesNotContain("G1UseAdaptiveIHOP");
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"server", "status"})
+    void theFirstHeapFitsInTheUsersMaximum(String command, @TempDir Path root) throws Exception {
+        assertThat(launch(root, "0::/", "memory.max", "max", "-Xmx28m", command))
+                .contains("-Xms24m");
+    }
+
     @Test
     void aProxyKeepsSoftReferencesWhileTheHeapHasRoom(@TempDir Path root) throws Exception {
         String options = launch(root, "0::/", "memory.max", "268435456", "", "proxy");
