@@ -88,6 +88,11 @@ final class Browser implements AutoCloseable {
         return seen[0];
     }
 
+    /** Lets the page's requests end as they do once the user has dismissed the browser's own password prompt. */
+    void dismissPasswordPrompts() {
+        driver.executeScript("const real = fetch; fetch = (url, init) => real(url, {...init, credentials: 'omit'})");
+    }
+
     void click(String link) {
         driver.findElement(By.linkText(link)).click();
     }

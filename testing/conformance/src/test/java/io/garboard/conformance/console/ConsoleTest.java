@@ -444,6 +444,24 @@ final class ConsoleTest {
         }
     }
 
+    @Test
+    void anOpenPageSaysThatTheTokenHasChanged(@TempDir Path directory) throws Exception {
+        try (ServerProcess server = launch();
+                Browser browser = browser(TOKEN)) {
+            browser.open("cluster");
+            browser.await("main", "leader");
+
+            server.stop();
+            browser.dismissPasswordPrompts();
+            server.startWithoutWaiting(
+                    "--console-token-file=" + Files.writeString(directory.resolve("new"), "new" + TOKEN));
+            server.awaitReady();
+
+            browser.await("body", "The console has a new token");
+            assertThat(browser.await("body", "Reload the page")).doesNotContain("Sign in");
+        }
+    }
+
     private static String generatedToken(ServerProcess server) throws Exception {
         return Files.readString(server.dataDirectory().resolve("console-token")).strip();
     }
