@@ -156,8 +156,9 @@ public record StoredLineage(String timeline, List<BackupFile> files, List<Proof>
     }
 
     /**
-     * Whether a timeline's change files overlap only well before a full backup. One that comes just after the end of a
-     * branch may belong to that branch, and the other one must not continue it.
+     * Whether a forked timeline was down to one branch when this full backup was taken. A timeline forks when the writer's
+     * machine is reverted with its memory, and the change files of its two branches then overlap. A full backup from just
+     * after that overlap could belong to the abandoned branch, and a restore would apply the other branch's changes to it.
      */
     private boolean hasOneBranchAt(String forked, BackupFile full) {
         List<BackupFile> changes =

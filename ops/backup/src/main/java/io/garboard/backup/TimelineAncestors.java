@@ -107,7 +107,8 @@ final class TimelineAncestors {
             if (!stored.contains(ancestor.getId()) && !(starting && ancestor.equals(ancestors.get(0)))) {
                 continue;
             }
-            // A link that continues a timeline is never extended: it may end where that timeline forks.
+            // An existing "continues" link is left alone even if it ends before the ancestor's recorded index. It may
+            // end there on purpose, at a fork, and a longer link would take in the other branch's files.
             boolean isLinked = ancestor.getRestored()
                     ? catalog.ancestry(id).includes(ancestor.getId(), ancestor.getIndex())
                     : catalog.continued(id).includes(ancestor.getId());

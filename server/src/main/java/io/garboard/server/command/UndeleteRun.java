@@ -26,7 +26,10 @@ final class UndeleteRun {
 
     private static final Duration RETRY_PAUSE = Duration.ofSeconds(3);
 
-    /** While it waits, a key that keeps being deleted again is written only about every five minutes. */
+    /**
+     * With {@code --wait}, how many retries pass before a key that a controller keeps deleting is written again. That is
+     * about five minutes, so that the command and the controller do not flood the cluster.
+     */
     private static final int RETRIES_PER_REWRITE = 100;
 
     record Options(
@@ -148,7 +151,10 @@ final class UndeleteRun {
         return changes;
     }
 
-    /** Whether the run outlasts a failure. After its first plan, it may hold the only copy. */
+    /**
+     * Whether to retry after an error instead of exiting. A run that waits for blocked keys must not exit, since the cluster
+     * may have compacted the old versions that it holds in memory.
+     */
     private boolean mayRetry() {
         return !done.steps().isEmpty()
                 && (options.waits() || (!options.yes() && blocked(done.steps()) > 0))

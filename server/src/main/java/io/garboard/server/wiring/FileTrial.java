@@ -36,7 +36,11 @@ final class FileTrial {
     private boolean mayRetry;
     private volatile String error = "";
 
-    /** @param inputs describes all that the check depends on, with {@link #stamps}. It has passed in its present state */
+    /**
+     * Watches the inputs of a check. The member has just started on them, so the check first runs when they change.
+     *
+     * @param inputs returns a list that changes whenever the check's result could, such as the {@link #stamps} of its files
+     */
     FileTrial(Supplier<List<?>> inputs, StartCheck check) {
         this.inputs = inputs;
         this.check = check;

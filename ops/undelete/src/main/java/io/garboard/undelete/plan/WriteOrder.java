@@ -204,8 +204,11 @@ final class WriteOrder {
     }
 
     /**
-     * Any object that was created before an undecoded one's last change may be its owner. Among undecoded objects only
-     * custom resources are waited for, since their operators act on a deletion. Others are written again.
+     * Whether an object that cannot be decoded, such as an encrypted one, must wait for a possible owner. Its owners are
+     * unknown, and the garbage collector deletes an object that is written before them. So it waits for every decoded
+     * object that existed at its last change. It also waits for undecoded custom resources of another kind, because an
+     * operator would act on a deletion. If another undecoded object is its owner, it may be deleted, and is then written
+     * again.
      */
     private boolean mayHaveUnsafeOwner(Step step) {
         return !unsafeOwners
