@@ -7,7 +7,7 @@ fullnameOverride: ""
 
 # Members, from 1 to 7; in sidecar mode each has an API server. By default 3 for cluster, and otherwise 1.
 replicas: null
-# Members form, replace and restore themselves: docs/self-managed.md. False leaves that to you, and fixes the size.
+# Members form, replace and restore themselves: docs/clustering.md. False leaves that to you, and fixes the size.
 selfManaged: true
 # DISCARDS LATER WRITES. Restores a backup, once for each id: {id: tuesday, to: "2026-12-17T12:00:00Z"}.
 # Also takes timeline, and toRevision. Quote a revision with leading zeros, or Helm reads it as octal.
@@ -20,7 +20,7 @@ forceRollout: false
 # serviceAccountName, provided that Helm finds that account and does not create it, and otherwise the namespace's default.
 hooks: {podAnnotations: {}, serviceAccountName: ""}
 
-# docs/kubernetes.md lists the files in each Secret.
+# docs/chart-reference.md lists the files in each Secret.
 secrets:
   # Names of your own Secrets. An empty name means RELEASE-store and so on.
   store: ""
@@ -46,7 +46,7 @@ plugins: []
 encryption:
   # By default true. Mode proxy has no default: proxies rewrite the Secrets in etcd, which its direct clients then cannot read.
   enabled: null
-  # The encryption file, as in docs/encryption.md. keyService defaults to the local key /etc/garboard/keys/kek.
+  # The encryption file, as in docs/encryption-reference.md. keyService defaults to the local key /etc/garboard/keys/kek.
   config:
     administrators: [admin]
 

@@ -89,7 +89,7 @@ tests:
           - exp_labels: {severity: warning, instance: m1}
             exp_annotations:
               summary: 'm1 uses 90% of its quota: at the quota, writes are refused.'
-              runbook: troubleshooting.md#quota-exceeded
+              runbook: space.md#writes-fail-with-database-space-exceeded
   - name: GarboardWritesRefused
     interval: 1m
     input_series:
@@ -103,11 +103,11 @@ tests:
           - exp_labels: {severity: critical, instance: m1, cause: quota, control_plane: /a, resource: pods, resource_namespace: shop}
             exp_annotations:
               summary: 'm1 is at its quota and refuses writes of pods in namespace shop under /a.'
-              runbook: troubleshooting.md#quota-exceeded
+              runbook: space.md#writes-fail-with-database-space-exceeded
           - exp_labels: {severity: critical, instance: m2, cause: quota}
             exp_annotations:
               summary: 'm2 is at its quota and refuses writes: the store is too small, and no resource stands out.'
-              runbook: troubleshooting.md#quota-exceeded
+              runbook: space.md#writes-fail-with-database-space-exceeded
   - name: GarboardMemoryRunsOut
     interval: 1m
     input_series:
@@ -121,7 +121,7 @@ tests:
           - exp_labels: {severity: warning, instance: m1}
             exp_annotations:
               summary: 'Keys and leases nearly fill the heap of m1: delete some, or set its memory limit to 512Mi.'
-              runbook: troubleshooting.md#quota-exceeded
+              runbook: space.md#writes-fail-with-database-space-exceeded
   - name: GarboardReadsWait
     interval: 1m
     input_series:
@@ -318,7 +318,7 @@ tests:
           - exp_labels: {severity: critical, instance: m1, reason: no_quorum}
             exp_annotations:
               summary: 'm1 is not ready (no_quorum). Its log and /readyz name the command that decides.'
-              runbook: self-managed.md#when-a-member-waits
+              runbook: troubleshooting.md#when-a-member-waits
   - interval: 1m
     input_series:
       - {series: 'garboard_encryption_open_epochs{instance="m1"}', values: 0x5}
@@ -401,7 +401,7 @@ tests:
           - exp_labels: {severity: critical, job: g, instance: m1, code: no_quorum}
             exp_annotations:
               summary: 'm1 has no leader, and takes no writes.'
-              runbook: disaster-recovery.md#recover-from-quorum-loss
+              runbook: disaster-recovery.md#the-majority-is-lost
   - name: GarboardRunsAlone
     interval: 1m
     input_series:
@@ -427,7 +427,7 @@ tests:
           - exp_labels: {severity: critical, job: g, code: corrupt_alarm}
             exp_annotations:
               summary: 'g refuses writes (corrupt_alarm).'
-              runbook: troubleshooting.md#problems-by-code
+              runbook: problems.md
   - name: GarboardUrgentProblem
     interval: 1m
     input_series:
@@ -441,7 +441,7 @@ tests:
           - exp_labels: {severity: critical, job: g, instance: m1, code: disk_hung}
             exp_annotations:
               summary: 'm1 reports disk_hung: run garboard status.'
-              runbook: troubleshooting.md#problems-by-code
+              runbook: problems.md
   - name: GarboardProblem
     interval: 1m
     input_series:
@@ -454,7 +454,7 @@ tests:
           - exp_labels: {severity: warning, job: g, instance: m1, code: backup_failing}
             exp_annotations:
               summary: 'm1 reports backup_failing: run garboard status.'
-              runbook: troubleshooting.md#problems-by-code
+              runbook: problems.md
   - name: A rolling restart of three minutes for each member fires nothing
     interval: 1m
     input_series:

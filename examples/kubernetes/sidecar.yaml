@@ -1,4 +1,4 @@
-# A kube-apiserver with Garboard as its native sidecar. Set the image, and create the Secrets first: docs/kubernetes.md.
+# A kube-apiserver with Garboard as its native sidecar. Set the image, and create the Secrets first: docs/chart-reference.md#deploy-the-sidecar.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata: {name: garboard}

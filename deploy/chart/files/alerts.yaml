@@ -32,7 +32,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.instance }} has no leader, and takes no writes.'
-          runbook: disaster-recovery.md#recover-from-quorum-loss
+          runbook: disaster-recovery.md#the-majority-is-lost
       - alert: GarboardRunsAlone
         expr: garboard_witness_alone == 1
         for: 5m
@@ -45,7 +45,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.job }} refuses writes ({{ $labels.code }}).'
-          runbook: troubleshooting.md#problems-by-code
+          runbook: problems.md
       # These two cover the problems that have no rule of their own.
       - alert: GarboardUrgentProblem
         expr: garboard_problem{severity="urgent", code!~"member_down|no_quorum|.*_alarm|member_waiting|apply_stalled|writes_refused|backend_damaged|keyring_closed|key_service_down|values_unreadable|backup_(late|differs|unreadable)"} == 1
@@ -53,14 +53,14 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.instance }} reports {{ $labels.code }}: run garboard status.'
-          runbook: troubleshooting.md#problems-by-code
+          runbook: problems.md
       - alert: GarboardProblem
         expr: garboard_problem{code=~"backup_failing|witness_unusable|backup_store_split|history_fills_quota|peer_port_open|peers_trust_clients|learner_down|setting_left_behind|writes_may_be_missing|member_lagging|handshakes_fail|.*_differ"} == 1
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} reports {{ $labels.code }}: run garboard status.'
-          runbook: troubleshooting.md#problems-by-code
+          runbook: problems.md
       - alert: GarboardNothingApplied
         expr: max without (code, severity) (garboard_problem{code="apply_stalled"}) == 1
         for: 1m
@@ -100,20 +100,20 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its quota: at the quota, writes are refused.'
-          runbook: troubleshooting.md#quota-exceeded
+          runbook: space.md#writes-fail-with-database-space-exceeded
       - alert: GarboardWritesRefused
         expr: garboard_writes_refused == 1
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.instance }} is at its {{ $labels.cause }} and refuses writes{{ with $labels.resource }} of {{ . }}{{ end }}{{ with $labels.resource_namespace }} in namespace {{ . }}{{ end }}{{ with $labels.control_plane }} under {{ . }}{{ end }}{{ if not (or $labels.resource $labels.control_plane) }}: the store is too small, and no resource stands out{{ end }}.'
-          runbook: troubleshooting.md#quota-exceeded
+          runbook: space.md#writes-fail-with-database-space-exceeded
       - alert: GarboardMemoryRunsOut
         expr: garboard_suggested_memory_limit_bytes and on (job, instance) garboard_problem{code="memory_nearly_full"} == 1
         for: 1m
         labels: {severity: warning}
         annotations:
           summary: 'Keys and leases nearly fill the heap of {{ $labels.instance }}: delete some, or set its memory limit to {{ $value | humanize1024 }}.'
-          runbook: troubleshooting.md#quota-exceeded
+          runbook: space.md#writes-fail-with-database-space-exceeded
       - alert: GarboardReadsWait
         expr: max without (code, severity) (garboard_problem{code="reads_slow"}) == 1
         for: 5m
@@ -229,25 +229,25 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.instance }} is not ready ({{ or $labels.reason "starting" }}). Its log and /readyz name the command that decides.'
-          runbook: self-managed.md#when-a-member-waits
+          runbook: troubleshooting.md#when-a-member-waits
       - alert: GarboardSettingIgnored
         expr: max without (code, severity) (garboard_problem{code="setting_ignored"}) == 1
         for: 2m
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} does not carry out its restore or continue-from setting. Its log says why.'
-          runbook: self-managed.md#decisions
+          runbook: disaster-recovery.md#recovery-settings
       - alert: GarboardDataSetAside
         expr: max without (code, severity) (garboard_problem{code="data_set_aside"}) == 1
         for: 30m
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} keeps data that it has set aside. Delete it once you do not need it.'
-          runbook: restarts.md#kept-copies
+          runbook: data-directory.md#kept-copies
       - alert: GarboardBackupStoreShared
         expr: max without (code, severity) (garboard_problem{code="backup_store_shared"}) == 1
         for: 15m
         labels: {severity: warning}
         annotations:
           summary: 'The backup store of {{ $labels.instance }} holds another lineage, so no restore is automatic.'
-          runbook: backup-restore.md#lineages-and-timelines
+          runbook: backup-store.md#lineages-and-timelines

@@ -1,4 +1,4 @@
-{{- /* The parts of a member's Pod, for workload.yaml and for other charts: docs/own-control-plane.md. Their names must stay. */}}
+{{- /* The parts of a member's Pod, for workload.yaml and for other charts: docs/chart-reference.md. Their names must stay. */}}
 
 {{- define "garboard.statefulSetSpec" -}}
 replicas: {{ include "garboard.replicas" . }}

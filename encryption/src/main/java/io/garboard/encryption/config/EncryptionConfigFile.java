@@ -13,7 +13,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Parses the YAML encryption configuration, which docs/encryption.md and examples/encryption describe. An unknown key
+ * Parses the YAML encryption configuration, which docs/encryption-reference.md describes. An unknown key
  * is an error that gives the line and the known keys, because a typo must not leave Secrets unencrypted.
  */
 public final class EncryptionConfigFile {

@@ -56,7 +56,7 @@ public final class ChainScan {
 
     private static String describeFork(StoredLineage segment, BackupFile second) {
         return "timeline " + second.timeline() + " has two series of change files after revision " + second.after()
-                + ", which are left out. To search one, move the other out of the store: see docs/backup-repair.md."
+                + ", which are left out. To search one, move the other out of the store: see docs/backup-store.md#restore-errors."
                 + " They begin with " + String.join(" and ", segment.seriesStarts(second));
     }
 

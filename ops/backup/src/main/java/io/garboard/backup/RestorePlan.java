@@ -56,7 +56,7 @@ public record RestorePlan(
         }
         if (sources.size() > 1 && !agree(sources, target)) {
             throw ambiguous(
-                    "several histories (lineages), as after a restore drill or a start with an empty data directory: say which with --timeline",
+                    "several lineages, as after a restore drill or a start with an empty data directory: say which with --timeline",
                     sources);
         }
         if (target instanceof RestoreTarget.AtTime at) {

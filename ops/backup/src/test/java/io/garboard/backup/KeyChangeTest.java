@@ -212,7 +212,7 @@ class KeyChangeTest {
                 .hasMessageContainingAll(orphan.name(), "or the link");
 
         Matcher recipe = Pattern.compile("If only the link is lost.*`(TIME_tl-ID_[^`]*\\.aes)`.*\n.*")
-                .matcher(Files.readString(Path.of("../../docs/backup-restore.md")));
+                .matcher(Files.readString(Path.of("../../docs/backup-store.md")));
         assertThat(recipe.find())
                 .as("the manual gives the name for an encrypted store")
                 .isTrue();

@@ -26,7 +26,7 @@ public enum ProblemCode {
     NO_QUORUM(
             Severity.URGENT,
             3,
-            "disaster-recovery.md#recover-from-quorum-loss",
+            "disaster-recovery.md#the-majority-is-lost",
             "Run garboard status on the other members first: they may be serving. Start the missing members with their disks, and check the network between them. If a majority is lost for good, follow the runbook."),
     DISK_HUNG(
             Severity.URGENT,
@@ -38,7 +38,7 @@ public enum ProblemCode {
             0,
             "troubleshooting.md#disk-full",
             "Free some space on the backend's disk. If it has enough, look for the backend's error in the log."),
-    MEMBER_WAITING(Severity.URGENT, 5, "self-managed.md#when-a-member-waits", "If this lasts, follow the runbook."),
+    MEMBER_WAITING(Severity.URGENT, 5, "troubleshooting.md#when-a-member-waits", "If this lasts, follow the runbook."),
     // The grace period exceeds OutcomeCheck's window, so that a single failed write is not reported.
     WRITES_FAIL(
             Severity.URGENT,
@@ -54,10 +54,10 @@ public enum ProblemCode {
     NOSPACE_ALARM(
             Severity.URGENT,
             0,
-            "troubleshooting.md#quota-exceeded",
+            "space.md#writes-fail-with-database-space-exceeded",
             "Delete what is not needed. If the quota raised the alarm, it clears after the next compaction; otherwise run etcdctl alarm disarm."),
     WRITES_REFUSED(
-            Severity.URGENT, 0, "troubleshooting.md#quota-exceeded", "Delete what is not needed, or raise the limit."),
+            Severity.URGENT, 0, "space.md#writes-fail-with-database-space-exceeded", "Delete what is not needed, or raise the limit."),
     KEYRING_CLOSED(
             Severity.URGENT,
             5,
@@ -105,7 +105,7 @@ public enum ProblemCode {
     CLUSTER_FILE_INVALID(
             Severity.URGENT,
             0,
-            "self-managed.md#decisions",
+            "disaster-recovery.md#recovery-settings",
             "Correct the file before the member restarts: it cannot start with it."),
     BACKUP_LATE(
             Severity.URGENT,
@@ -192,10 +192,10 @@ public enum ProblemCode {
     QUOTA_NEARLY_FULL(
             Severity.WARNING,
             0,
-            "troubleshooting.md#quota-exceeded",
+            "space.md#writes-fail-with-database-space-exceeded",
             "Compact, delete what is not needed, or raise --quota-backend-bytes."),
     MEMORY_NEARLY_FULL(
-            Severity.WARNING, 0, "troubleshooting.md#quota-exceeded", "Delete keys, or raise the memory limit."),
+            Severity.WARNING, 0, "space.md#writes-fail-with-database-space-exceeded", "Delete keys, or raise the memory limit."),
     CERTIFICATE_EXPIRING(
             Severity.WARNING,
             0,
@@ -209,7 +209,7 @@ public enum ProblemCode {
     SETTING_IGNORED(
             Severity.WARNING,
             120,
-            "self-managed.md#decisions",
+            "disaster-recovery.md#recovery-settings",
             "Correct or remove the setting, or supply what it waits for."),
     SETTING_LEFT_BEHIND(Severity.WARNING, 0, "troubleshooting.md#a-setting-is-left-behind", "Remove it."),
     BACKUP_GAP(
@@ -226,12 +226,12 @@ public enum ProblemCode {
             Severity.WARNING,
             // The grace period allows a minute for NFS to show a new file, and another for the next check.
             150,
-            "backup-restore.md#stores",
+            "backup-store.md#stores",
             "Give all members the same bucket or network share, and copy each member's backup files into it."),
     BACKUP_STORE_SHARED(
             Severity.WARNING,
             0,
-            "backup-restore.md#lineages-and-timelines",
+            "backup-store.md#lineages-and-timelines",
             "Give each cluster its own store, or supersede the old lineage."),
     READS_SLOW(Severity.WARNING, 300, "troubleshooting.md#slow-requests", "Check the connections between the members."),
     APPLIES_SLOW(
@@ -252,7 +252,7 @@ public enum ProblemCode {
     DATA_SET_ASIDE(
             Severity.WARNING,
             0,
-            "restarts.md#kept-copies",
+            "data-directory.md#kept-copies",
             "garboard inspect lists the copies. Delete them once you are sure that you do not need them.");
 
     enum Severity {

@@ -60,9 +60,9 @@ class ProblemListTest {
 
     @Test
     void theManualHasEveryCodeWithItsSeverityAndRunbook() throws IOException {
-        List<String> rows = Files.readAllLines(Path.of("../../docs/troubleshooting.md"));
+        List<String> rows = Files.readAllLines(Path.of("../../docs/problems.md"));
         for (ProblemCode code : ProblemCode.values()) {
-            String start = "| [`" + code.code() + "`](" + code.runbook().replace("troubleshooting.md", "") + ") | "
+            String start = "| [`" + code.code() + "`](" + code.runbook() + ") | "
                     + code.severity() + " |";
             assertThat(rows).as(start).anyMatch(row -> row.startsWith(start));
         }

@@ -20,13 +20,13 @@ public record KeptCopy(int number, DataDir dir, boolean hasBackend, boolean hasW
         String where = directories().stream().map(Path::toString).collect(Collectors.joining(" and "))
                 + (temporary ? " is kept until the repair is complete. " : " is kept until you delete it. ");
         if (!hasBackend) {
-            return where + "It has a WAL and no backend: see restarts.md#kept-copies";
+            return where + "It has a WAL and no backend: see data-directory.md#kept-copies";
         }
         return where + "To read it, copy it elsewhere and run "
                 + (hasWal
                         ? "garboard server --force-new-cluster --drop-damaged-rows --data-dir COPY"
                                 + (dir.hasOwnWalDirectory() ? " --wal-dir WAL-COPY" : "")
                         : "garboard snapshot restore COPY --skip-hash-check --data-dir NEW-DIRECTORY")
-                + ": see restarts.md#kept-copies";
+                + ": see data-directory.md#kept-copies";
     }
 }

@@ -51,7 +51,7 @@ public record ReleaseSecrets(
                 throw new IOException(
                         "Secret " + release + "-keys is missing, but " + sign + " shows that this release may have"
                                 + " encrypted data, which a new key could not read. Do not restart its Pods: they still have the keys."
-                                + " Put the Secret back, as \"The keys are missing\" in docs/kubernetes-recovery.md describes");
+                                + " Put the Secret back, as docs/troubleshooting.md#the-keys-are-missing describes");
             }
             requireOwn(own, Map.of(), "is missing");
             Map<String, String> files = new TreeMap<>();
@@ -70,7 +70,7 @@ public record ReleaseSecrets(
             throw new IOException(
                     "Secret " + release + "-keys " + problem + ": the backups need " + String.join(" and ", missing)
                             + ", and a key made here would be lost with this namespace. If the release has run before, put your saved keys back."
-                            + " Otherwise see \"Create the keys for backups\" in docs/kubernetes.md");
+                            + " Otherwise see docs/kubernetes.md#create-the-keys-for-backups");
         }
     }
 

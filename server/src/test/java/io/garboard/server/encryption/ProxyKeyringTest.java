@@ -135,8 +135,8 @@ final class ProxyKeyringTest {
         upstream.overwriteState(ByteString.EMPTY);
         SteppedProxy restarted = start("/");
 
-        assertThat(Requests.get(restarted.clients, SECRET)).contains("Lost keyring");
-        assertThat(Requests.getInTxn(restarted.clients, SECRET)).contains("Lost keyring");
+        assertThat(Requests.get(restarted.clients, SECRET)).contains("#lost-keyring");
+        assertThat(Requests.getInTxn(restarted.clients, SECRET)).contains("#lost-keyring");
         assertThat(Requests.put(restarted.clients, SECRET, "x")).contains("revision " + ciphertext.getModRevision());
         Semaphore ready = new Semaphore(0);
         WatchStream watch = restarted.clients.watch().open(RequestContext.INTERNAL, ready::release);

@@ -28,7 +28,7 @@ final class ClientKv implements KvService {
             + " Read it through a proxy that has its keyring, and write the plaintext";
     private static final String CIPHERTEXT_READ =
             "garboard: a value is encrypted with a keyring that is not in /garboard/encryption."
-                    + " Restore the keyring; see \"Lost keyring\" in docs/migration.md";
+                    + " Restore the keyring; see docs/proxy.md#lost-keyring";
 
     private final KvService inner;
     private final BooleanSupplier encryptionInUse;

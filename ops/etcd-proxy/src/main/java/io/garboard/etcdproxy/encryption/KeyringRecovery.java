@@ -100,7 +100,7 @@ final class KeyringRecovery {
         if (unreadable > 0) {
             return "the keyring in " + KEY
                     + " was deleted or replaced: it has no key for the value written at revision " + unreadable
-                    + ". Restore it from that revision or from a snapshot; see \"Lost keyring\" in docs/migration.md";
+                    + ". Restore it from that revision or from a snapshot; see docs/proxy.md#lost-keyring";
         }
         if (stored.isMalformed()) {
             return KEY

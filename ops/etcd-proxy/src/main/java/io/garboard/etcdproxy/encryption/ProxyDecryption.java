@@ -86,7 +86,7 @@ public final class ProxyDecryption {
                 .findFirst()
                 .orElseThrow(
                         () -> new IOException(needs + ", which is not in the snapshot. Restore the proxies' keyring"
-                                + " (\"Lost keyring\" in docs/migration.md) and save a new snapshot,"
+                                + " (docs/proxy.md#lost-keyring) and save a new snapshot,"
                                 + " or use --keep-proxy-encryption to leave such values as they are"));
         found = UnwrappedKeyring.unwrap(
                 keyring, UnwrappedKeyring.stillWrapped(keyring), Objects.requireNonNull(keys)::unwrap);

@@ -172,7 +172,7 @@ class DisasterTest {
                                 "--to-revision " + revision,
                                 "--name m1",
                                 "--name " + member.name(),
-                                "http://10.0.0.1:2380",
+                                "https://10.0.0.1:2380",
                                 member.peerUrl()));
         Matcher restored = Pattern.compile("restoring revision (\\d+)").matcher(said);
         assertThat(restored.find()).as(said).isTrue();

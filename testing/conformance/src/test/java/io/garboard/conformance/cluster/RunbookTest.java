@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What {@code docs/clustering.md} says about members that are lost, followed word by word. */
+/** What {@code docs/disaster-recovery.md} says about members that are lost, followed word by word. */
 @Tag("conformance")
 class RunbookTest {
 
@@ -92,7 +92,7 @@ class RunbookTest {
                                 saved.toString(),
                                 "--name m1",
                                 "--name " + member.name(),
-                                "http://10.0.0.1:2380",
+                                "https://10.0.0.1:2380",
                                 member.peerUrl()));
             }
             runbook.skip();
@@ -151,7 +151,7 @@ class RunbookTest {
             runbook.run(rest, Map.of("8211f1d0f64f3269", hexId));
             runbook.run(rest, Map.of());
             assertThat(runbook.isDone()).isTrue();
-            Runbook replace = Runbook.section("Replace a member");
+            Runbook replace = Runbook.recovery("Replace a member by hand");
             replace.skip();
             replace.skip();
             joinAgain(cluster, differs, replace, rest);
@@ -171,7 +171,7 @@ class RunbookTest {
             String everyone = cluster.members().stream()
                     .map(member -> member.name() + "=" + member.peerUrl())
                     .collect(Collectors.joining(","));
-            Runbook runbook = Runbook.section("Move to another cluster");
+            Runbook runbook = Runbook.section("migration.md", "Move to another cluster");
             Map<String, String> file =
                     Map.of("moved.db", directory.resolve("moved.db").toString());
             runbook.run(Map.of("OLD", old.endpoint()), file);
@@ -183,7 +183,7 @@ class RunbookTest {
                                 Map.of(
                                         "--name m1",
                                         "--name " + member.name(),
-                                        "http://10.0.0.1:2380",
+                                        "https://10.0.0.1:2380",
                                         member.peerUrl())));
             }
             runbook.skip();
@@ -291,7 +291,7 @@ class RunbookTest {
     }
 
     private static void replace(ClusterProcesses cluster, ServerProcess lost) throws Exception {
-        Runbook runbook = Runbook.section("Replace a member");
+        Runbook runbook = Runbook.recovery("Replace a member by hand");
         Map<String, String> variables = Map.of("REST", cluster.endpoints(), "NEW", lost.endpoint());
         String id = found("[|│] *([0-9a-f]+) *[|│] *started *[|│] *m2 ", runbook.run(variables, Map.of()));
         runbook.run(variables, Map.of("8211f1d0f64f3269", id));
@@ -303,7 +303,7 @@ class RunbookTest {
     private static void joinAgain(
             ClusterProcesses cluster, ServerProcess lost, Runbook runbook, Map<String, String> variables)
             throws Exception {
-        String added = runbook.run(variables, Map.of("http://10.0.0.2:2380", lost.peerUrl()));
+        String added = runbook.run(variables, Map.of("https://10.0.0.2:2380", lost.peerUrl()));
         lost.deleteData();
         lost.joins(found("ETCD_INITIAL_CLUSTER=\"([^\"]+)\"", added));
         lost.start();
@@ -330,7 +330,7 @@ class RunbookTest {
         }
     }
 
-    /** The section "Lost quorum" up to its last step. */
+    /** The section "Force a new cluster" up to its last step. */
     private static void goOnWithOne(ServerProcess survivor) throws Exception {
         Etcdctl etcdctl = new Etcdctl(survivor.endpoint());
         assertThat(etcdctl.run("endpoint", "status").out()).contains(survivor.endpoint());
@@ -347,7 +347,7 @@ class RunbookTest {
         Runbook runbook = Runbook.section("Add a member");
         Map<String, String> variables = Map.of("ALL", cluster.endpoints());
         ServerProcess newcomer = cluster.newcomer(cluster.member(2).kind(), cluster.running());
-        String added = runbook.run(variables, Map.of("http://10.0.0.4:2380", newcomer.peerUrl()));
+        String added = runbook.run(variables, Map.of("https://10.0.0.4:2380", newcomer.peerUrl()));
         newcomer.joins(found("ETCD_INITIAL_CLUSTER=\"([^\"]+)\"", added));
         newcomer.startWithoutWaiting();
         Map<String, String> id = Map.of("ID", found("Member +([0-9a-f]+) added to cluster", added));

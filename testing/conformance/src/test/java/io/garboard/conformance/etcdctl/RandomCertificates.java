@@ -85,7 +85,7 @@ final class RandomCertificates {
             commands.add("cat " + name + "-ca1.crt >>" + name + ".crt");
         }
         String chain = String.join("\n", commands);
-        // Released versions admit these two, and etcd does not; see docs/tls-and-auth.md.
+        // Released versions admit these two, and etcd does not; see docs/tls-reference.md.
         boolean differs = commands.get(0).contains(UNKNOWN_CRITICAL)
                 || (chain.contains("nameConstraints") && chain.contains("URI:urn:"));
         return differs ? chain(name) : chain;

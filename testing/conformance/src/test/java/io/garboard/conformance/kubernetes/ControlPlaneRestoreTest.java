@@ -153,7 +153,7 @@ class ControlPlaneRestoreTest {
                                     config().toString(),
                                     "--name m1",
                                     "--name " + member.name() + backend,
-                                    "http://10.0.0.1:2380",
+                                    "https://10.0.0.1:2380",
                                     member.peerUrl()));
         }
     }

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the commands of docs/migration.md as they are printed, with other directories and ports. */
+/** Runs the commands of docs/proxy.md and docs/migration.md as they are printed, with other directories and ports. */
 @Tag("conformance")
 class MigrationGuideTest {
 
@@ -97,7 +97,7 @@ class MigrationGuideTest {
                 "--cert-file=" + certificates.path("server.crt"),
                 "--key-file=" + certificates.path("server.key"),
                 "--trusted-ca-file=" + certificates.path("ca.crt"))) {
-            Process proxy = start(Runbook.section("migration.md", "Start a proxy"), Map.of());
+            Process proxy = start(Runbook.section("proxy.md", "Start a proxy"), Map.of());
             etcdctl(url(3379), "put", "a", "before");
             Runbook there = Runbook.section("migration.md", "From etcd to Garboard");
             run(there);
@@ -142,6 +142,6 @@ class MigrationGuideTest {
     private Process restart(Process proxy, Map<String, String> changes) throws IOException, InterruptedException {
         proxy.destroy();
         proxy.waitFor();
-        return start(Runbook.section("migration.md", "Start a proxy"), changes);
+        return start(Runbook.section("proxy.md", "Start a proxy"), changes);
     }
 }
