@@ -57,7 +57,10 @@ public enum ProblemCode {
             "space.md#writes-fail-with-database-space-exceeded",
             "Delete what is not needed. If the quota raised the alarm, it clears after the next compaction; otherwise run etcdctl alarm disarm."),
     WRITES_REFUSED(
-            Severity.URGENT, 0, "space.md#writes-fail-with-database-space-exceeded", "Delete what is not needed, or raise the limit."),
+            Severity.URGENT,
+            0,
+            "space.md#writes-fail-with-database-space-exceeded",
+            "Delete what is not needed, or raise the limit."),
     KEYRING_CLOSED(
             Severity.URGENT,
             5,
@@ -195,7 +198,10 @@ public enum ProblemCode {
             "space.md#writes-fail-with-database-space-exceeded",
             "Compact, delete what is not needed, or raise --quota-backend-bytes."),
     MEMORY_NEARLY_FULL(
-            Severity.WARNING, 0, "space.md#writes-fail-with-database-space-exceeded", "Delete keys, or raise the memory limit."),
+            Severity.WARNING,
+            0,
+            "space.md#writes-fail-with-database-space-exceeded",
+            "Delete keys, or raise the memory limit."),
     CERTIFICATE_EXPIRING(
             Severity.WARNING,
             0,

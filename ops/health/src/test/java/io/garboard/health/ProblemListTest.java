@@ -62,8 +62,7 @@ class ProblemListTest {
     void theManualHasEveryCodeWithItsSeverityAndRunbook() throws IOException {
         List<String> rows = Files.readAllLines(Path.of("../../docs/problems.md"));
         for (ProblemCode code : ProblemCode.values()) {
-            String start = "| [`" + code.code() + "`](" + code.runbook() + ") | "
-                    + code.severity() + " |";
+            String start = "| [`" + code.code() + "`](" + code.runbook() + ") | " + code.severity() + " |";
             assertThat(rows).as(start).anyMatch(row -> row.startsWith(start));
         }
     }

@@ -82,7 +82,8 @@ class DocumentLinksTest {
 
             @Override
             public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
-                if (attributes.isRegularFile() && wanted.test(ROOT.relativize(file).toString())) {
+                if (attributes.isRegularFile()
+                        && wanted.test(ROOT.relativize(file).toString())) {
                     found.add(file);
                 }
                 return FileVisitResult.CONTINUE;

@@ -42,7 +42,8 @@ final class Vault implements AutoCloseable {
                         + " | sh -e | awk '$1 == \"token\" { print $2 }' | xargs vault token lookup"))
                 .containsPattern("orphan +true");
         run("vault auth enable kubernetes; vault write auth/kubernetes/config " + plane.vaultAuthConfig());
-        run("grep -A 1 '^vault write auth/kubernetes/role' " + root.resolve("docs/encryption-reference.md") + " | sh -e");
+        run("grep -A 1 '^vault write auth/kubernetes/role' " + root.resolve("docs/encryption-reference.md")
+                + " | sh -e");
         plane.create("/api/v1/namespaces/default/serviceaccounts", "{\"metadata\": {\"name\": \"garboard\"}}");
         Path token = Files.writeString(
                 directory.resolve("token"), plane.kubectl("create", "token", "garboard", "--audience=vault"));
