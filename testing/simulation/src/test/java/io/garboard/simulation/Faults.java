@@ -55,7 +55,7 @@ final class Faults {
         }
         if (simulation.witness != null) {
             often(6, () -> simulation.witness.breakFor(2 * span()));
-            often(2, simulation.witness::startARestoredCopy);
+            often(2, this::startARestoredCopy);
             often(3, this::stayAway);
         }
         often(3, this::slowDisk);
@@ -384,6 +384,13 @@ final class Faults {
                     rot(member);
                 }
             }
+        }
+    }
+
+    /** After a restore in its store, a pair needs both disks once. To one that has lost a disk, that restore is real. */
+    private void startARestoredCopy() {
+        if (simulation.isWhole() || !(setting.lostDisks() || setting.diskFaults())) {
+            simulation.witness.startARestoredCopy();
         }
     }
 
