@@ -92,7 +92,7 @@ final class HistoryCommand implements Callable<Integer> {
 
     /** Prints each change as it is read, so that memory use does not grow with the length of the history. */
     private final class Lines implements ChangeLog.Printer {
-        private static final String FORMAT = "%-21s  %8s  %-11s  %-40s  %-25s  %s";
+        private static final String FORMAT = "%-21s  %13s  %-11s  %-40s  %-25s  %s";
 
         private final Selection selection;
         private final Progress progress;
