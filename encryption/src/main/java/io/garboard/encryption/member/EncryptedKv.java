@@ -32,6 +32,7 @@ final class EncryptedKv implements KvService {
 
     private final KvService inner;
     private final EncryptionRules.Source rules;
+    private final KeyTurns turns = new KeyTurns();
 
     EncryptedKv(KvService inner, EncryptionRules.Source rules) {
         this.inner = inner;
@@ -229,7 +230,7 @@ final class EncryptedKv implements KvService {
         } else if (!call.involvesSecrets(now)) {
             call.sendPlain(now);
         } else if (TxnEncryption.dependsOnValues(request, now)) {
-            new GuardedTxn(call, inner, rules).start();
+            new GuardedTxn(call, inner, rules, turns).start();
         } else {
             call.sendEncrypted();
         }

@@ -4,6 +4,8 @@ import com.google.protobuf.ByteString;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.row.KeyValueRow;
 import io.garboard.core.service.KvService;
+import io.garboard.core.service.RequestContext;
+import io.garboard.core.service.ResponseCallback;
 import io.garboard.encryption.member.EncryptionRules.UnusableValueException;
 import io.garboard.etcd.rpc.Compare;
 import io.garboard.etcd.rpc.PutRequest;
@@ -15,6 +17,7 @@ import io.garboard.etcd.wire.RangeResponse;
 import io.garboard.etcd.wire.ResponseOp;
 import io.garboard.etcd.wire.TxnResponse;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -30,27 +33,52 @@ import org.jspecify.annotations.Nullable;
  * nested in an outer one whose guards check that the values are unchanged. If a guard fails, nothing was written and it
  * retries. One read is enough, because etcd also evaluates nested comparisons on the state before the outermost
  * transaction.
+ *
+ * <p>Each write makes all concurrent attempts fail, so writers of one key would need a quadratic number of them. After
+ * {@link #FREE_ATTEMPTS}, they therefore take turns. The turns only save work: the guards alone keep the result right.
+ *
+ * <p>As a callback, it receives the outcome of each attempt. Used by one thread at a time.
  */
-final class GuardedTxn {
+final class GuardedTxn implements ResponseCallback<TxnResponse> {
 
     private static final int ATTEMPTS_MAX = 200;
+
+    /** The losers of a compare-and-swap write nothing in their second attempt, so they need not wait for each other. */
+    private static final int FREE_ATTEMPTS = 2;
 
     private final EncryptedCall<TxnRequest, TxnResponse> call;
     private final KvService inner;
     private final EncryptionRules.Source rules;
+    private final KeyTurns turns;
     private int attempts;
+    private Set<Compare> guards = Set.of();
+    private Set<Compare> earlierGuards = Set.of();
 
-    GuardedTxn(EncryptedCall<TxnRequest, TxnResponse> call, KvService inner, EncryptionRules.Source rules) {
+    /** The key whose turn this attempt has; null if it has none. */
+    private @Nullable ByteString turn;
+
+    GuardedTxn(
+            EncryptedCall<TxnRequest, TxnResponse> call,
+            KvService inner,
+            EncryptionRules.Source rules,
+            KeyTurns turns) {
         this.call = call;
         this.inner = inner;
         this.rules = rules;
+        this.turns = turns;
     }
 
     void start() {
+        if (call.context.isEnded()) {
+            fail(EtcdError.REQUEST_CANCELED);
+            return;
+        }
         attempts++;
         EncryptionRules now = rules.current();
         StoredValues values = StoredValues.of(call.request, now);
-        new Step(values.read(), response -> sendDecided(values, now)) {
+        // A read waits while its client takes no responses. It must not make the others in line wait too.
+        RequestContext reader = turn == null || call.context.isInternal() ? call.context : call.context.detached();
+        new Step(reader, values.read(), response -> sendDecided(values, now)) {
             @Override
             TxnRequest encrypt(EncryptionRules current) {
                 return request;
@@ -65,7 +93,10 @@ final class GuardedTxn {
     }
 
     private void sendDecided(StoredValues values, EncryptionRules readWith) {
-        new Step(decide(call.request, values, readWith), this::completeOrRetry) {
+        TxnRequest decided = decide(call.request, values, readWith);
+        earlierGuards = guards;
+        guards = values.guards();
+        new Step(call.context, decided, this::succeed) {
             @Override
             TxnRequest encrypt(EncryptionRules current) throws UnusableValueException {
                 return TxnRequest.newBuilder()
@@ -88,22 +119,63 @@ final class GuardedTxn {
         }.sendEncrypted();
     }
 
-    private void completeOrRetry(TxnResponse response) {
+    @Override
+    public void succeed(TxnResponse response) {
+        endTurn();
         if (response.getSucceeded()) {
             call.callback.succeed(Txns.onlyTxn(response));
-        } else if (attempts < ATTEMPTS_MAX) {
+        } else if (attempts < FREE_ATTEMPTS) {
             start();
+        } else if (attempts < ATTEMPTS_MAX) {
+            ByteString key = contendedKey();
+            turns.take(key, () -> {
+                turn = key;
+                execute(this::start);
+            });
         } else {
-            call.callback.fail(
-                    EtcdError.TIMEOUT, "garboard: the values that the transaction depends on kept changing; retry it");
+            fail(EtcdError.TIMEOUT, "garboard: the values that the transaction depends on kept changing; retry it");
+        }
+    }
+
+    /** Returns a key that has changed between the last two attempts, or the start of such a range. */
+    private ByteString contendedKey() {
+        return guards.stream()
+                .min(Comparator.comparing(earlierGuards::contains))
+                .orElseThrow()
+                .getKey();
+    }
+
+    @Override
+    public void fail(EtcdError error) {
+        endTurn();
+        call.callback.fail(error);
+    }
+
+    @Override
+    public void fail(EtcdError error, String text) {
+        endTurn();
+        call.callback.fail(error, text);
+    }
+
+    /** Turns an exception into a failure of this attempt, so that its turn ends. */
+    @Override
+    public void execute(Runnable task) {
+        call.callback.execute(() -> runOrFail(task));
+    }
+
+    private void endTurn() {
+        ByteString key = turn;
+        turn = null;
+        if (key != null) {
+            turns.end(key);
         }
     }
 
     /** One of the two transactions of an attempt: the read of the values, or the guarded request. */
     private abstract class Step extends EncryptedCall<TxnRequest, TxnResponse> {
 
-        Step(TxnRequest request, Consumer<TxnResponse> next) {
-            super(call.context, request, rules, call.callback.then(next), call.tries);
+        Step(RequestContext context, TxnRequest request, Consumer<TxnResponse> next) {
+            super(context, request, rules, GuardedTxn.this.then(next), call.tries);
         }
 
         @Override
@@ -118,6 +190,7 @@ final class GuardedTxn {
 
         @Override
         void restart(int nextTries) {
+            endTurn();
             call.restart(nextTries);
         }
     }
