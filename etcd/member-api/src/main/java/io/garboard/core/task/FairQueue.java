@@ -43,6 +43,10 @@ public final class FairQueue<K, T> {
         return true;
     }
 
+    public synchronized boolean isEmpty() {
+        return size == 0;
+    }
+
     /** Removes and returns the next owner's oldest task, or null if the queue is empty. */
     public synchronized @Nullable T poll() {
         K owner = turns.poll();

@@ -20,7 +20,12 @@ public interface MemberThreads {
      * @param waitingMax the queue capacity, beyond which tasks are rejected
      */
     default Worker background(String name, int waitingMax) {
-        return worker(name, 1, waitingMax);
+        return background(name, 1, waitingMax);
+    }
+
+    /** Like {@link #background(String, int)}, for up to {@code threads} tasks at once. */
+    default Worker background(String name, int threads, int waitingMax) {
+        return worker(name, threads, waitingMax);
     }
 
     /** Creates a loop without starting it. */

@@ -21,8 +21,8 @@ final class SystemThreads implements MemberThreads {
     }
 
     @Override
-    public Worker background(String name, int waitingMax) {
-        return backgroundPool(name, 1, waitingMax);
+    public Worker background(String name, int threads, int waitingMax) {
+        return backgroundPool(name, threads, waitingMax);
     }
 
     /** Creates a low-priority pool. Stalls are not reported, since tasks like defragmentation can take any time. */

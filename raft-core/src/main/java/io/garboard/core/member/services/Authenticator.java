@@ -92,11 +92,12 @@ final class Authenticator {
         passwords.execute(caller, refusal, () -> compare(request, batch));
     }
 
-    private void compare(AuthenticateRequest request, LoginBatches<Login>.Batch batch) {
+    /** Answers the batch's logins, and returns whether their password is right. */
+    private boolean compare(AuthenticateRequest request, LoginBatches<Login>.Batch batch) {
         List<Login> canceled = batch.finishIfAll(login -> login.context.isEnded());
         if (!canceled.isEmpty()) {
             canceled.forEach(login -> login.callback.fail(EtcdError.REQUEST_CANCELED));
-            return;
+            return false;
         }
         AuthState state = authorization.state();
 
@@ -123,6 +124,7 @@ final class Authenticator {
                 login.callback.runOrFail(() -> login.callback.succeed(response(signed)));
             }
         }
+        return matches;
     }
 
     private byte[] dummyHash() {

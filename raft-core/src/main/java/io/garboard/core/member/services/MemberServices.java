@@ -86,7 +86,7 @@ public final class MemberServices {
                 environment.wallClock(),
                 config.cluster().maxLearners());
         encryption = new RaftEncryptionService(state, proposals, snapshots, space.purge, network, self);
-        passwords = new PasswordThread(environment.threads());
+        passwords = new PasswordThread(environment.threads(), config.readThreads());
         auth = new RaftAuthService(config.auth(), proposals, passwords, state, environment.random());
     }
 

@@ -439,6 +439,7 @@ final class RaftAuthService implements AuthService {
             passwords.execute(context.caller(), callback, () -> {
                 byte[] hash = config.passwords().hash(password);
                 then.accept(Base64.getEncoder().encodeToString(hash));
+                return false;
             });
         });
     }

@@ -61,7 +61,7 @@ class AuthenticatorTest implements PasswordHasher, SignedTokens {
         authenticator = new Authenticator(
                 new AuthConfig(this, this, Duration.ofMinutes(5), false),
                 new Proposals(node, new RequestTimer(() -> 0, OperationObserver.NONE), command -> true, authorization),
-                new PasswordThread(threads),
+                new PasswordThread(threads, 1),
                 authorization,
                 ResponseHeader::getDefaultInstance,
                 new Random(1));

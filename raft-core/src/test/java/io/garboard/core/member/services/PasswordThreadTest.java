@@ -16,7 +16,7 @@ class PasswordThreadTest {
     private static final String HOST = "/10.0.0.1:";
 
     private final SteppedThreads threads = new SteppedThreads();
-    private final PasswordThread passwords = new PasswordThread(threads);
+    private final PasswordThread passwords = new PasswordThread(threads, 1);
 
     @Test
     void aCallerWithManyChecksDelaysAnotherByOne() {
@@ -48,8 +48,37 @@ class PasswordThreadTest {
                             refused.add(error);
                         }
                     },
-                    () -> {});
+                    () -> false);
         }
         assertThat(refused).hasSize(36).containsOnly(EtcdError.TOO_MANY_REQUESTS);
+    }
+
+    @Test
+    void rightPasswordsAreCheckedSideBySide() {
+        assertThat(checksAtOnce(2, "RRRRRR")).containsExactly(1, 1, 2, 2, 2, 2);
+        assertThat(checksAtOnce(64, "R".repeat(20))).contains(4).doesNotContain(5);
+    }
+
+    @Test
+    void wrongPasswordsAreCheckedOneAtATime() {
+        assertThat(checksAtOnce(64, "wwwwww")).containsExactly(1, 1, 1, 1, 1, 1);
+        assertThat(checksAtOnce(64, "Rwwwww")).containsExactly(1, 1, 2, 1, 1, 1);
+    }
+
+    /** Checks right and wrong passwords. A check lets every other thread that is due run before it ends. */
+    private List<Integer> checksAtOnce(int cores, String passwords) {
+        PasswordThread pool = new PasswordThread(threads, cores);
+        List<Integer> atOnce = new ArrayList<>();
+        int[] running = {0};
+        for (char password : passwords.toCharArray()) {
+            pool.execute(new Caller("", HOST + "1", Set.of()), ResponseCallback.ignore(), () -> {
+                atOnce.add(++running[0]);
+                threads.runAll();
+                running[0]--;
+                return password == 'R';
+            });
+        }
+        threads.runAll();
+        return atOnce;
     }
 }
