@@ -46,6 +46,13 @@ public interface EventHistory {
     @Nullable
     Batch read(long revision, KeyRange range) throws StorageException;
 
+    /**
+     * Skips revisions that have no event in a range, as far as that is cheap. It reads no row.
+     *
+     * @return a revision from {@code fromRevision} to the one after the current, before which the range has no event
+     */
+    long skipQuiet(long fromRevision, KeyRange range);
+
     /** The stored row (encoded {@code mvccpb.KeyValue}) at {@code revision}; null if it has been compacted away. */
     byte @Nullable [] row(Revision revision) throws StorageException;
 }

@@ -16,6 +16,9 @@ import org.jspecify.annotations.Nullable;
 /** Reconstructs past events from the rows of the key table. Thread-safe. */
 final class StoredHistory implements EventHistory {
 
+    /** Limits the keys that {@link #skipQuiet} visits, since it runs on the watch loop. */
+    private static final int QUIET_KEYS_MAX = 1_024;
+
     private final BufferedStorage storage;
     private final KeyIndex index;
     private final long deletionBytesMax;
@@ -132,6 +135,25 @@ final class StoredHistory implements EventHistory {
     }
 
     private record Put(KeyEntry entry, Revision at) {}
+
+    @Override
+    public long skipQuiet(long fromRevision, KeyRange range) {
+        IndexSnapshot snapshot = index.published();
+        long[] first = {snapshot.revision() + 1};
+        int[] keys = {0};
+        snapshot.walk(range, false, entry -> {
+            long[] list = entry.revisions();
+            int next = RevisionList.find(list, fromRevision - 1) + 1;
+            if (++keys[0] > QUIET_KEYS_MAX) {
+                first[0] = fromRevision;
+            } else if (next < RevisionList.count(list)) {
+                first[0] = Math.min(first[0], RevisionList.main(list, next));
+            }
+            return first[0] > fromRevision;
+        });
+        // Check the compaction after the walk: the index lists every change only above the compacted revision.
+        return fromRevision <= index.compactedRevision() ? fromRevision : Math.max(fromRevision, first[0]);
+    }
 
     @Override
     public byte @Nullable [] row(Revision revision) throws StorageException {

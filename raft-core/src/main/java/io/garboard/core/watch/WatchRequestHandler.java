@@ -111,7 +111,7 @@ final class WatchRequestHandler {
         long now = history.currentRevision();
         long start = request.getStartRevision();
         stream.user = permissions.userOf(stream.context);
-        long next = start == 0 ? now + 1 : start;
+        long next = start == 0 ? now + 1 : start <= now ? history.skipQuiet(start, range) : start;
         stream.responses.put(WatchResponse.newBuilder()
                 .setHeader(headers.apply(now))
                 .setWatchId(id)

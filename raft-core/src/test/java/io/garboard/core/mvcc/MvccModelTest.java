@@ -263,6 +263,25 @@ class MvccModelTest {
         assertThat(batch.lastRevision()).isLessThanOrEqualTo(model.revision);
         assertThat(batch.lastRevision() >= Math.min(from, model.revision)).isTrue();
         assertThat(store.history().read(model.compacted - 1, 10, 1000)).isNull();
+        if (!published.isEmpty()) {
+            byte[] key = published
+                    .get(random.nextInt(published.size()))
+                    .events()
+                    .get(0)
+                    .key();
+            checkQuiet(from, KeyRange.single(key), published);
+            checkQuiet(from, KeyRange.of(ByteString.copyFrom(key), ByteString.copyFrom(new byte[1])), published);
+        }
+    }
+
+    private void checkQuiet(long from, KeyRange range, List<RevisionEvents> published) {
+        long firstEvent = published.stream()
+                .filter(change -> change.events().stream().anyMatch(event -> range.contains(event.key())))
+                .mapToLong(RevisionEvents::revision)
+                .filter(revision -> revision >= from)
+                .min()
+                .orElse(model.revision + 1);
+        assertThat(store.history().skipQuiet(from, range)).isEqualTo(from > model.compacted ? firstEvent : from);
     }
 
     private List<String> describe(List<RevisionEvents> changes) {

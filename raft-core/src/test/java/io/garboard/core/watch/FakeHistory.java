@@ -31,6 +31,7 @@ final class FakeHistory implements EventHistory {
     private final Map<String, Revision> places = new HashMap<>();
     private final Map<Revision, byte[]> rows = new HashMap<>();
     volatile Consumer<Revision> beforeRow = revision -> {};
+    int batchesRead;
     private long compacted = -1;
     private BooleanSupplier fails = () -> false;
 
@@ -102,6 +103,7 @@ final class FakeHistory implements EventHistory {
     public synchronized @Nullable Batch read(long fromRevision, int revisionsMax, long bytesMax)
             throws StorageException {
         failNowAndThen();
+        batchesRead++;
         if (fromRevision < compacted) {
             return null;
         }
@@ -117,6 +119,18 @@ final class FakeHistory implements EventHistory {
             bytes += events.stream().mapToLong(event -> event.row().length).sum();
         }
         return new Batch(changes, last);
+    }
+
+    @Override
+    public synchronized long skipQuiet(long fromRevision, KeyRange range) {
+        long next = fromRevision;
+        while (next > compacted
+                && next <= currentRevision()
+                && revisions.get((int) next).stream()
+                        .noneMatch(change -> range.contains(change.event().key()))) {
+            next++;
+        }
+        return next;
     }
 
     @Override

@@ -158,6 +158,25 @@ class WatchHubTest {
     }
 
     @Test
+    void a_watcher_reads_no_history_before_its_first_event() {
+        for (int i = 0; i < 4_000; i++) {
+            put("busy", "" + i);
+        }
+        put("late", "1");
+        WatchHub hub = hub(WatchConfig.DEFAULT);
+        WatchStream stream = hub.open(INTERNAL, () -> {});
+        for (String key : List.of("quiet", "late")) {
+            stream.create(watch(key).setStartRevision(1).build());
+            settle(hub);
+        }
+        hub.publish(List.of(put("quiet", "1")));
+        settle(hub);
+
+        assertThat(drain(stream)).map(WatchResponse::getEventsCount).containsExactly(0, 0, 1, 1);
+        assertThat(history.batchesRead).isOne();
+    }
+
+    @Test
     void progress_comes_once_a_period_and_not_after_events() {
         WatchHub hub = hub(WatchConfig.DEFAULT);
         WatchStream stream = hub.open(INTERNAL, () -> {});
