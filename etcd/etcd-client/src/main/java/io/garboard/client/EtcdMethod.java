@@ -21,8 +21,7 @@ import java.util.Objects;
  * An etcd gRPC method, with the parser for its responses.
  *
  * @param descriptor the gRPC descriptor, which leaves responses as bytes
- * @param responseBytesMax a larger response fails the call with RESOURCE_EXHAUSTED, but only on a
- *     {@link DirectConnection}
+ * @param responseBytesMax a larger response fails the call with RESOURCE_EXHAUSTED
  */
 @SuppressWarnings("UnusedTypeParameter") // the type parameter I ties each request type to its method
 record EtcdMethod<I extends MessageLite, O extends MessageLite>(

@@ -41,7 +41,11 @@ final class GrpcCall extends ClientCall.Listener<byte[]> implements UpstreamCall
         this.opening = opening;
         this.listener = listener;
         this.opened = opened;
-        this.call = channel.newCall(opening.method(), CallOptions.DEFAULT.withStreamTracerFactory(new Attempts()));
+        this.call = channel.newCall(
+                opening.method(),
+                CallOptions.DEFAULT
+                        .withMaxInboundMessageSize(listener.messageBytesMax())
+                        .withStreamTracerFactory(new Attempts()));
     }
 
     void start() {
@@ -141,7 +145,9 @@ final class GrpcCall extends ClientCall.Listener<byte[]> implements UpstreamCall
         connection.forget(this);
         if (!ended) {
             ended = true;
-            listener.ended(receivedTrailers ? status : connection.toUnavailable(status, sent), !sent);
+            boolean isTooLarge = status.getCode() == Status.Code.RESOURCE_EXHAUSTED
+                    && listener.messageBytesMax() < Integer.MAX_VALUE;
+            listener.ended(receivedTrailers || isTooLarge ? status : connection.toUnavailable(status, sent), !sent);
         }
     }
 

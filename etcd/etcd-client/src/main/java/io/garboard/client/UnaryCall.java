@@ -21,6 +21,7 @@ final class UnaryCall<O extends MessageLite> implements UpstreamCall.Listener {
     private final EtcdMethod<?, O> method;
     private final ResponseCallback<O> callback;
     private final @Nullable RangeRows rows;
+    private final int messageBytesMax;
     private byte @Nullable [] encodedResponse;
 
     UnaryCall(EtcdMethod<?, O> method, ResponseCallback<O> callback) {
@@ -30,6 +31,7 @@ final class UnaryCall<O extends MessageLite> implements UpstreamCall.Listener {
     /** @param buffer receives the rows of a range; null to leave them in the response */
     UnaryCall(EtcdMethod<?, O> method, @Nullable ResponseBuffer buffer, ResponseCallback<O> callback) {
         this.rows = buffer == null ? null : new RangeRows(buffer);
+        this.messageBytesMax = buffer == null ? method.responseBytesMax() : buffer.messageBytesMax();
         this.method = method;
         this.callback = callback;
     }
@@ -62,7 +64,7 @@ final class UnaryCall<O extends MessageLite> implements UpstreamCall.Listener {
 
     @Override
     public int messageBytesMax() {
-        return method.responseBytesMax();
+        return messageBytesMax;
     }
 
     @Override

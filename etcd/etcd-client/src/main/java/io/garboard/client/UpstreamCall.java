@@ -19,7 +19,7 @@ interface UpstreamCall {
             return null;
         }
 
-        /** Returns the response size limit. If the transport supports it, a larger message fails the call unread. */
+        /** Returns the response size limit. A larger message fails the call unread. */
         default int messageBytesMax() {
             return Integer.MAX_VALUE;
         }

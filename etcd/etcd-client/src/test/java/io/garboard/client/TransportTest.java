@@ -2,10 +2,17 @@ package io.garboard.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.StringValue;
 import io.garboard.client.UpstreamConnection.Opening;
 import io.garboard.core.error.EtcdError;
+import io.garboard.core.row.BoundedPage;
 import io.garboard.core.service.Caller;
+import io.garboard.core.service.KvService;
+import io.garboard.core.service.RequestContext;
+import io.garboard.core.service.Responses;
+import io.garboard.etcd.rpc.RangeRequest;
+import io.garboard.etcd.wire.RangeResponse;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
@@ -16,8 +23,10 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -108,6 +117,26 @@ class TransportTest {
             assertThat(end(stream).getDescription()).isEqualTo("handshake timed out after 200 ms");
             assertThat(stream.isUnseen()).isTrue();
         }
+    }
+
+    @Test
+    void aRangeAboveItsBuffersLimitFailsUnread() throws Exception {
+        KvService kv = new UpstreamKv(new UpstreamCalls(() -> endpoints), () -> "3.5.30");
+        RangeResponse rows = RangeResponse.newBuilder()
+                .addKvs(ByteString.copyFrom(new byte[1_000]))
+                .build();
+        List<String> outcomes = new ArrayList<>();
+        for (int limit : List.of(999, 2_000)) {
+            BoundedPage page = new BoundedPage(Long.MAX_VALUE, limit);
+            CompletableFuture<RangeResponse> response = Responses.ask(
+                    callback -> kv.range(RequestContext.INTERNAL, RangeRequest.getDefaultInstance(), page, callback));
+            first.calls.take().answer(rows);
+            outcomes.add(response.handle((rest, failure) -> failure instanceof Responses.RefusedException refused
+                            ? refused.error().code().name()
+                            : page.addTo(rest).getKvsCount() + " row")
+                    .get());
+        }
+        assertThat(outcomes).containsExactly("RESOURCE_EXHAUSTED", "1 row");
     }
 
     /** Opens three watches while the event loop is busy, so before any handshake completes. */

@@ -9,13 +9,25 @@ import java.util.List;
 /** Keeps the rows of a range response until they reach a byte limit, and drops the rest. etcd has no such limit. */
 public final class BoundedPage implements ResponseBuffer {
     private final long bytesMax;
+    private final int messageBytesMax;
 
     private final List<byte[]> rows = new ArrayList<>();
     private long bytes;
     private boolean truncated;
 
     public BoundedPage(long bytesMax) {
+        this(bytesMax, Integer.MAX_VALUE);
+    }
+
+    /** Also limits the whole message, for a transport that receives it in one piece. */
+    public BoundedPage(long bytesMax, int messageBytesMax) {
         this.bytesMax = bytesMax;
+        this.messageBytesMax = messageBytesMax;
+    }
+
+    @Override
+    public int messageBytesMax() {
+        return messageBytesMax;
     }
 
     @Override

@@ -11,4 +11,9 @@ import io.garboard.spi.storage.ValueTarget;
 public interface ResponseBuffer extends ValueTarget {
 
     void clear();
+
+    /** Returns the size above which a response from another process fails unread, with RESOURCE_EXHAUSTED. */
+    default int messageBytesMax() {
+        return Integer.MAX_VALUE;
+    }
 }
