@@ -4,6 +4,8 @@ import static com.google.protobuf.ByteString.copyFromUtf8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.garboard.core.error.EtcdError;
+import io.garboard.core.row.ResponseBuffer;
 import io.garboard.core.service.KvService;
 import io.garboard.core.service.Member;
 import io.garboard.core.service.RequestContext;
@@ -13,9 +15,11 @@ import io.garboard.core.service.SnapshotStream;
 import io.garboard.etcd.mvcc.KeyValue;
 import io.garboard.etcd.rpc.CompactionRequest;
 import io.garboard.etcd.rpc.CompactionResponse;
+import io.garboard.etcd.rpc.RangeRequest;
 import io.garboard.etcd.rpc.RequestOp;
 import io.garboard.etcd.rpc.TxnRequest;
 import io.garboard.etcd.txn.Txns;
+import io.garboard.etcd.wire.RangeResponse;
 import io.garboard.etcd.wire.TxnResponse;
 import io.garboard.undelete.cluster.LiveCluster;
 import io.garboard.undelete.names.Registry;
@@ -56,7 +60,7 @@ record Store(Member member) {
         return write(Stream.of(keys).map(key -> Txns.delete(REGISTRY.key(key))).toList());
     }
 
-    private long write(List<RequestOp> operations) throws IOException {
+    long write(List<RequestOp> operations) throws IOException {
         return cluster()
                 .txn(TxnRequest.newBuilder().addAllSuccess(operations).build())
                 .getHeader()
@@ -129,6 +133,25 @@ record Store(Member member) {
             });
             return null;
         });
+        return cluster(kv);
+    }
+
+    /** The same cluster. Records each range's limit, and like a client of etcd refuses a page that is too large. */
+    LiveCluster clusterRecording(List<Long> limits) {
+        return cluster(proxy(KvService.class, (self, method, arguments) -> {
+            RangeRequest request = (RangeRequest) arguments[1];
+            limits.add(request.getLimit());
+            RangeResponse page =
+                    Responses.await(120, callback -> member.kv().range(RequestContext.INTERNAL, request, callback));
+            if (arguments[2] instanceof ResponseBuffer buffer && page.getSerializedSize() > buffer.messageBytesMax()) {
+                ((ResponseCallback<?>) arguments[3]).fail(EtcdError.ANSWER_TOO_LARGE);
+                return null;
+            }
+            return method.invoke(member.kv(), arguments);
+        }));
+    }
+
+    private LiveCluster cluster(KvService kv) {
         return new LiveCluster(
                 () -> proxy(
                         Member.class,

@@ -4,6 +4,8 @@ import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.protobuf.ByteString;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.error.EtcdError.GrpcCode;
+import io.garboard.core.row.BoundedPage;
+import io.garboard.core.service.KvService;
 import io.garboard.core.service.Member;
 import io.garboard.core.service.Ranges;
 import io.garboard.core.service.RequestContext;
@@ -22,14 +24,12 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** Blocking requests to the cluster, retried across leader changes. Confined to one thread. */
 public final class LiveCluster {
-    /** Keys per range request. Few, because a value can be 1.5 MiB and the command's heap may be only 56 MiB. */
-    private static final int PAGE_KEYS = 16;
-
     private static final int ATTEMPTS = 20;
     private static final long PAUSE_MILLIS = 500;
 
@@ -131,9 +131,11 @@ public final class LiveCluster {
     /** Reads a range in pages. With revision 0, each page is read at the revision that is current at that moment. */
     public void forEach(KeyRange range, long revision, Visitor visitor) throws IOException {
         KeyRange rest = range;
+        PageSize size = new PageSize();
         RangeResponse page;
         do {
-            page = range(rest.request(revision).setLimit(PAGE_KEYS));
+            page = page(rest.request(revision), size);
+            size.received(page.getKvsCount(), page.getSerializedSize());
             for (ByteString encoded : page.getKvsList()) {
                 KeyValue row = KeyValue.parseFrom(encoded);
                 if (!visitor.visit(row)) {
@@ -142,6 +144,28 @@ public final class LiveCluster {
                 rest = range.after(KeyRange.single(row.getKey()));
             }
         } while (page.getMore());
+    }
+
+    private RangeResponse page(RangeRequest.Builder request, PageSize size) throws IOException {
+        if (!size.isSafe()) {
+            KvService kv = member().kv();
+            try {
+                return send(
+                        (RequestContext context, RangeRequest sent, ResponseCallback<RangeResponse> callback) -> {
+                            BoundedPage rows = new BoundedPage(PageSize.BYTES_MAX, PageSize.BYTES_MAX);
+                            kv.range(context, sent, rows, callback.map(rows::addTo));
+                        },
+                        request.setLimit(size.keys())
+                                .setSerializable(isSerializable)
+                                .build());
+            } catch (RefusedException e) {
+                if (e.error().code() != GrpcCode.RESOURCE_EXHAUSTED) {
+                    throw e;
+                }
+                size.refused();
+            }
+        }
+        return range(request.setLimit(size.keys()));
     }
 
     /** Returns a current response header. {@code key} can be any key that the user may read. */
@@ -193,6 +217,22 @@ public final class LiveCluster {
     /** Runs a transaction with retries, so its compares must guard against it being applied twice. */
     public TxnResponse txn(TxnRequest request) throws IOException {
         return send(member().kv()::txn, request);
+    }
+
+    /**
+     * Runs transactions side by side, each once.
+     *
+     * @return for each, whether it is known to have succeeded. Any other may have been applied, or may still be
+     */
+    public List<Boolean> tryAll(List<TxnRequest> requests) throws IOException {
+        KvService kv = member().kv();
+        List<CompletableFuture<Boolean>> outcomes = new ArrayList<>();
+        for (TxnRequest request : requests) {
+            outcomes.add(Responses.<TxnResponse>ask(callback -> kv.txn(RequestContext.INTERNAL, request, callback))
+                    .handle((response, failure) -> failure == null && response.getSucceeded())
+                    .completeOnTimeout(false, timeoutSeconds, TimeUnit.SECONDS));
+        }
+        return outcomes.stream().map(CompletableFuture::join).toList();
     }
 
     private <Q, T> T send(Method<Q, T> method, Q request) throws IOException {

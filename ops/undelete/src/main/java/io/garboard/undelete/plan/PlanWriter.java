@@ -13,6 +13,7 @@ import io.garboard.undelete.names.Registry;
 import io.garboard.undelete.plan.Step.Action;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -50,22 +51,51 @@ public final class PlanWriter {
 
     /** Writes the plan, and returns its steps with their actual outcomes. {@code progress} gets the count so far. */
     public List<Step> write(List<Step> plan, IntConsumer progress) throws IOException {
-        for (WriteOrder.Batch batch : WriteOrder.of(registry, plan)) {
-            if (!batch.pause().isZero()) {
-                pause.accept(batch.pause());
+        for (List<WriteOrder.Batch> group : WriteOrder.of(registry, plan)) {
+            if (!group.get(0).pause().isZero()) {
+                pause.accept(group.get(0).pause());
             }
-            if (batch.steps().size() > 1
-                    && batch.steps().stream().noneMatch(step -> hasNoRestoredOwner(step) || hasNoRestoredClaim(step))
-                    && tryWrite(batch.steps())) {
-                batch.steps().forEach(step -> results.put(step.key(), step));
-            } else {
-                for (Step step : batch.steps()) {
-                    results.put(step.key(), writeAlone(step));
+            if (group.size() > 1) {
+                trySideBySide(group);
+            }
+            for (WriteOrder.Batch batch : group) {
+                if (!results.containsKey(batch.steps().get(0).key())) {
+                    write(batch);
                 }
             }
             progress.accept(results.size());
         }
         return plan.stream().map(step -> results.getOrDefault(step.key(), step)).toList();
+    }
+
+    /** Records only the successes. The other batches are then written one by one, which finds the reason. */
+    private void trySideBySide(List<WriteOrder.Batch> group) throws IOException {
+        List<WriteOrder.Batch> tried =
+                group.stream().filter(this::mayWriteWhole).toList();
+        List<TxnRequest> requests = new ArrayList<>();
+        for (WriteOrder.Batch batch : tried) {
+            requests.add(transaction(batch.steps()));
+        }
+        List<Boolean> succeeded = cluster.tryAll(requests);
+        for (int i = 0; i < tried.size(); i++) {
+            if (succeeded.get(i)) {
+                tried.get(i).steps().forEach(step -> results.put(step.key(), step));
+            }
+        }
+    }
+
+    private void write(WriteOrder.Batch batch) throws IOException {
+        if (batch.steps().size() > 1 && mayWriteWhole(batch) && tryWrite(batch.steps())) {
+            batch.steps().forEach(step -> results.put(step.key(), step));
+        } else {
+            for (Step step : batch.steps()) {
+                results.put(step.key(), writeAlone(step));
+            }
+        }
+    }
+
+    private boolean mayWriteWhole(WriteOrder.Batch batch) {
+        return batch.steps().stream().noneMatch(step -> hasNoRestoredOwner(step) || hasNoRestoredClaim(step));
     }
 
     /** Returns the outcomes after {@link #write} has failed. */
@@ -135,7 +165,7 @@ public final class PlanWriter {
         return Step.of(step.key(), action, note);
     }
 
-    private boolean tryWrite(List<Step> steps) throws IOException {
+    private TxnRequest transaction(List<Step> steps) throws IOException {
         TxnRequest.Builder txn =
                 TxnRequest.newBuilder().addCompare(UndeleteMark.of(steps.get(0).key(), pastRevision));
         Set<ByteString> required = new LinkedHashSet<>();
@@ -156,8 +186,13 @@ public final class PlanWriter {
         }
         steps.forEach(step -> required.remove(step.key()));
         required.forEach(key -> txn.addCompare(Txns.exists(key)));
+        return txn.build();
+    }
+
+    private boolean tryWrite(List<Step> steps) throws IOException {
+        TxnRequest txn = transaction(steps);
         try {
-            return cluster.txn(txn.build()).getSucceeded();
+            return cluster.txn(txn).getSucceeded();
         } catch (IOException e) {
             throw new IOException(
                     "cannot write " + registry.name(steps.get(0).key()) + ": " + e.getMessage() + ". " + results.size()

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * Orders the writes, since controllers react to each one. CRDs, namespaces and owners come before their dependents, and
@@ -31,6 +32,9 @@ final class WriteOrder {
     private static final int BATCH_KEYS = 8;
 
     private static final int BATCH_BYTES = 1 << 20;
+
+    /** The keys in a group of transactions, which share their round trips and the cluster's fsyncs. */
+    private static final int GROUP_KEYS = 64;
 
     /** The phase of workloads and undecoded objects. */
     private static final int LAST_PHASE = 4;
@@ -73,8 +77,45 @@ final class WriteOrder {
         this.registry = registry;
     }
 
-    static List<Batch> of(Registry registry, List<Step> steps) {
-        return new WriteOrder(registry).order(steps);
+    /** Returns the batches in groups. Those of one group may be written in any order. Only its first has a pause. */
+    static List<List<Batch>> of(Registry registry, List<Step> steps) {
+        WriteOrder order = new WriteOrder(registry);
+        return order.group(order.order(steps));
+    }
+
+    private List<List<Batch>> group(List<Batch> ordered) {
+        List<List<Batch>> groups = new ArrayList<>();
+        List<Step> grouped = new ArrayList<>();
+        for (Batch batch : ordered) {
+            if (!mayJoin(batch, grouped)) {
+                groups.add(new ArrayList<>());
+                grouped.clear();
+            }
+            groups.get(groups.size() - 1).add(batch);
+            grouped.addAll(batch.steps());
+        }
+        return groups;
+    }
+
+    /** Whether the batch is of the group's wave and phase, is known to depend on none of its steps, and fits. */
+    private boolean mayJoin(Batch batch, List<Step> group) {
+        if (group.isEmpty()
+                || group.size() >= GROUP_KEYS
+                || !batch.pause().isZero()
+                || phase(batch.steps().get(0)) != phase(group.get(0))) {
+            return false;
+        }
+        Set<ByteString> required = new HashSet<>();
+        for (Step step : batch.steps()) {
+            required.addAll(step.requireWrite().containers());
+            required.addAll(step.requireWrite().owners());
+        }
+        List<Step.Write> writes = Stream.concat(group.stream(), batch.steps().stream())
+                .map(Step::requireWrite)
+                .toList();
+        return group.stream().map(Step::key).noneMatch(required::contains)
+                && writes.stream().allMatch(Step.Write::decoded)
+                && writes.stream().mapToLong(write -> write.version().length()).sum() < BATCH_BYTES;
     }
 
     private List<Batch> order(List<Step> steps) {
