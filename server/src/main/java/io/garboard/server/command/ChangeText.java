@@ -2,9 +2,7 @@ package io.garboard.server.command;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.github.difflib.DiffUtils;
 import com.github.difflib.UnifiedDiffUtils;
-import com.github.difflib.algorithm.myers.MyersDiffWithLinearSpace;
 import com.google.protobuf.ByteString;
 import io.garboard.kubernetes.ObjectText;
 import io.garboard.undelete.history.Change;
@@ -38,7 +36,7 @@ final class ChangeText {
                 name + "@" + (change.revision() - 1),
                 name + "@" + change.revision(),
                 before,
-                DiffUtils.diff(before, after, new MyersDiffWithLinearSpace<>()),
+                LineDiff.of(before, after),
                 CONTEXT_LINES);
         return diff.isEmpty() && !before.isEmpty() && !change.fields().isEmpty()
                 ? List.of("# The YAML is cut off before the changed fields. -w json has their values.")
