@@ -4,6 +4,7 @@ import static io.garboard.core.service.RequestContext.INTERNAL;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.TextFormat;
 import io.garboard.core.command.EncryptionState;
 import io.garboard.core.encryption.rules.KeyPrefixes;
 import io.garboard.core.error.EtcdError;
@@ -181,7 +182,7 @@ class GuardedTxnTest implements EncryptionRules.Source {
 
         @Override
         public void txn(RequestContext context, TxnRequest request, ResponseCallback<TxnResponse> callback) {
-            assertThat(request.toByteString().toStringUtf8()).doesNotContain("open", "closed", "client");
+            assertThat(TextFormat.printer().printToString(request)).doesNotContain("open", "closed", "client");
             requests++;
             waiting.add(new Request(request, callback));
         }

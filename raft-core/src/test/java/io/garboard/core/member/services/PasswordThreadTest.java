@@ -70,12 +70,13 @@ class PasswordThreadTest {
         PasswordThread pool = new PasswordThread(threads, cores);
         List<Integer> atOnce = new ArrayList<>();
         int[] running = {0};
-        for (char password : passwords.toCharArray()) {
+        for (int i = 0; i < passwords.length(); i++) {
+            boolean isRight = passwords.charAt(i) == 'R';
             pool.execute(new Caller("", HOST + "1", Set.of()), ResponseCallback.ignore(), () -> {
                 atOnce.add(++running[0]);
                 threads.runAll();
                 running[0]--;
-                return password == 'R';
+                return isRight;
             });
         }
         threads.runAll();
