@@ -41,6 +41,7 @@ final class KeyIndex {
 
     private volatile IndexSnapshot published;
     private volatile long compactedRevision = -1;
+    private volatile long replacedCompactedRevision = -1;
     private volatile long publishedHeapBytes;
 
     KeyIndex() {
@@ -64,6 +65,11 @@ final class KeyIndex {
     /** Returns the oldest revision that readers may request; -1 before the first compaction. */
     long compactedRevision() {
         return compactedRevision;
+    }
+
+    /** Returns a revision above which every snapshot that was published before this call lists every change. */
+    long forgottenRevision() {
+        return Math.max(compactedRevision, replacedCompactedRevision);
     }
 
     /** An estimate of the heap that the published index takes. */
@@ -193,6 +199,7 @@ final class KeyIndex {
         heapBytes = other.heapBytes;
         publishedHeapBytes = heapBytes;
         log = other.log;
+        replacedCompactedRevision = other.compactedRevision;
         // Publish the snapshot first, so that it is never older than the compacted revision.
         published = other.published;
         compactedRevision = other.compactedRevision;

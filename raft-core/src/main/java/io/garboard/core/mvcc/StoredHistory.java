@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 final class StoredHistory implements EventHistory {
 
     /** Limits the keys that {@link #skipQuiet} visits, since it runs on the watch loop. */
-    private static final int QUIET_KEYS_MAX = 1_024;
+    private static final int QUIET_KEYS_MAX = 256;
 
     private final BufferedStorage storage;
     private final KeyIndex index;
@@ -152,7 +152,7 @@ final class StoredHistory implements EventHistory {
             return first[0] > fromRevision;
         });
         // Check the compaction after the walk: the index lists every change only above the compacted revision.
-        return fromRevision <= index.compactedRevision() ? fromRevision : Math.max(fromRevision, first[0]);
+        return fromRevision <= index.forgottenRevision() ? fromRevision : Math.max(fromRevision, first[0]);
     }
 
     @Override
