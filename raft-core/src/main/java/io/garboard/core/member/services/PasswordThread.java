@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Hashes and checks passwords in the background, at about 100 ms each by default, and serves callers round-robin. One
  * thread does so, which bounds the rate of guesses. Only a right password brings in another thread, and a wrong one
- * sends it away again. Failures cause no backoff, since legitimate clients may share an attacker's address.
+ * sends it away until the queue is empty. Failures cause no backoff, since legitimate clients may share an attacker's address.
  * Thread-safe.
  */
 final class PasswordThread implements AutoCloseable {
@@ -34,6 +34,9 @@ final class PasswordThread implements AutoCloseable {
 
     /** The threads that are in {@link #drain}, or about to be. Invariant: at least one while the queue has a task. */
     private int running;
+
+    /** Whether a password was wrong since no thread last ran. One valid account must not speed up guesses. */
+    private boolean hasSeenWrong;
 
     PasswordThread(MemberThreads threads, int cores) {
         this.runningMax = Math.min(cores, THREADS_MAX);
@@ -83,16 +86,18 @@ final class PasswordThread implements AutoCloseable {
     private synchronized @Nullable Waiting take() {
         Waiting next = queue.poll();
         running -= next == null ? 1 : 0;
+        hasSeenWrong &= running > 0;
         return next;
     }
 
     private synchronized @Nullable Waiting takeAfter(boolean rightPassword) {
-        if (!rightPassword && running > 1) {
+        hasSeenWrong |= !rightPassword;
+        if (hasSeenWrong && running > 1) {
             running--;
             return null;
         }
         Waiting next = take();
-        if (rightPassword && running < runningMax && !queue.isEmpty()) {
+        if (next != null && !hasSeenWrong && running < runningMax && !queue.isEmpty()) {
             var unused = addThread();
         }
         return next;

@@ -63,6 +63,7 @@ class PasswordThreadTest {
     void wrongPasswordsAreCheckedOneAtATime() {
         assertThat(checksAtOnce(64, "wwwwww")).containsExactly(1, 1, 1, 1, 1, 1);
         assertThat(checksAtOnce(64, "Rwwwww")).containsExactly(1, 1, 2, 1, 1, 1);
+        assertThat(checksAtOnce(64, "wRwRwRwR")).containsOnly(1);
     }
 
     /** Checks right and wrong passwords. A check lets every other thread that is due run before it ends. */
