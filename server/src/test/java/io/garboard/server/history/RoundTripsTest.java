@@ -74,10 +74,10 @@ class RoundTripsTest {
 
     @Test
     void smallObjectsAreReadInLargePages() throws IOException {
-        List<String> keys = fill("configmaps/a/", 6_000, "", 0);
+        List<String> keys = fill("configmaps/a/", 1_500, "", 0);
 
         assertThat(readAll()).isEqualTo(keys);
-        assertThat(limits).containsExactly(16L, 64L, 256L, 1_024L, 2_048L, 2_048L, 2_048L);
+        assertThat(limits).containsExactly(16L, 64L, 256L, 512L, 512L, 512L);
     }
 
     @Test
@@ -91,7 +91,11 @@ class RoundTripsTest {
     }
 
     private List<Step> deleteAndPlan() throws IOException {
-        before = store.delete(store.all().keySet().toArray(String[]::new)) - 1;
+        return deleteAndPlan(store.all().keySet().toArray(String[]::new));
+    }
+
+    private List<Step> deleteAndPlan(String[] keys) throws IOException {
+        before = store.delete(keys) - 1;
         LiveCluster cluster = store.cluster();
         PastState past = Search.run(new Sources(cluster, true, List::of), SHOP, new Point.AtRevision(before), spool);
         return new Planner(cluster, SHOP, past, spool, new Planner.Options(false, Set.of())).plan(done -> {});
@@ -100,10 +104,11 @@ class RoundTripsTest {
     /** Returns the number of keys that are written after each round trip. */
     private List<Integer> rounds(List<Step> plan) throws IOException {
         List<Integer> rounds = new ArrayList<>();
+        int kept = store.all().size();
         List<Step> done =
                 new PlanWriter(store.cluster(), Store.REGISTRY, spool, before, pause -> {}).write(plan, rounds::add);
         assertThat(done).allMatch(step -> step.action() == Step.Action.CREATE);
-        assertThat(store.all()).hasSameSizeAs(plan);
+        assertThat(store.all()).hasSize(kept + plan.size());
         return rounds;
     }
 
@@ -119,6 +124,19 @@ class RoundTripsTest {
         store.put("secrets/shop/b", "k8s:enc:aescbc:v1:key1:\1\2");
 
         assertThat(rounds(deleteAndPlan())).containsExactly(1, 65, 101, 106, 109, 110, 111);
+    }
+
+    @Test
+    void customResourcesKeepTheirOrder() throws IOException {
+        store.put("namespaces/shop", Store.object("Namespace", "shop", "", ""));
+        fill("deployments/shop/", 2, "", 0);
+        fill("example.com/things/shop/", 3, "", 0);
+        String[] deleted = store.all().keySet().toArray(String[]::new);
+        store.put(
+                "apiextensions.k8s.io/customresourcedefinitions/things.example.com",
+                Store.object("CustomResourceDefinition", "things", "", ""));
+
+        assertThat(rounds(deleteAndPlan(deleted))).containsExactly(1, 3, 4, 5, 6);
     }
 
     @Test

@@ -149,19 +149,18 @@ public final class LiveCluster {
     private RangeResponse page(RangeRequest.Builder request, PageSize size) throws IOException {
         if (!size.isSafe()) {
             KvService kv = member().kv();
+            RangeRequest large = request.setLimit(size.keys())
+                    .setSerializable(isSerializable)
+                    .build();
+            BoundedPage rows = new BoundedPage(PageSize.BYTES_MAX, PageSize.BYTES_MAX);
             try {
-                return send(
-                        (RequestContext context, RangeRequest sent, ResponseCallback<RangeResponse> callback) -> {
-                            BoundedPage rows = new BoundedPage(PageSize.BYTES_MAX, PageSize.BYTES_MAX);
-                            kv.range(context, sent, rows, callback.map(rows::addTo));
-                        },
-                        request.setLimit(size.keys())
-                                .setSerializable(isSerializable)
-                                .build());
-            } catch (RefusedException e) {
-                if (e.error().code() != GrpcCode.RESOURCE_EXHAUSTED) {
-                    throw e;
-                }
+                return Responses.<RangeResponse>await(
+                        timeoutSeconds,
+                        callback -> kv.range(RequestContext.INTERNAL, large, rows, callback.map(rows::addTo)));
+            } catch (InterruptedIOException e) {
+                throw e;
+            } catch (IOException e) {
+                // The page's size may be the cause of any failure. A small one is retried, and reports what remains.
                 size.refused();
             }
         }

@@ -13,8 +13,8 @@ final class PageSize {
 
     private static final int TARGET_BYTES = BYTES_MAX / 2;
 
-    /** The server builds a page even if it is refused. This is a fifth of what kube-apiserver asks for at most. */
-    private static final int KEYS_MAX = 2_048;
+    /** The server builds a page even if it is refused. This is about what kubectl asks for. */
+    private static final int KEYS_MAX = 512;
 
     private int keys = SAFE_KEYS;
 

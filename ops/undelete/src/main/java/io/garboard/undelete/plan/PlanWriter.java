@@ -196,7 +196,7 @@ public final class PlanWriter {
         } catch (IOException e) {
             throw new IOException(
                     "cannot write " + registry.name(steps.get(0).key()) + ": " + e.getMessage() + ". " + results.size()
-                            + " keys are done",
+                            + " keys are done, and those whose responses were lost may be too",
                     e);
         }
     }

@@ -113,7 +113,11 @@ final class WriteOrder {
         List<Step.Write> writes = Stream.concat(group.stream(), batch.steps().stream())
                 .map(Step::requireWrite)
                 .toList();
+        // Custom resources may name each other in any field, so they keep the order of their creation.
         return group.stream().map(Step::key).noneMatch(required::contains)
+                && Stream.of(group.get(0), batch.steps().get(0))
+                        .map(this::resource)
+                        .noneMatch(Resource::isCustom)
                 && writes.stream().allMatch(Step.Write::decoded)
                 && writes.stream().mapToLong(write -> write.version().length()).sum() < BATCH_BYTES;
     }
