@@ -52,27 +52,27 @@
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
 
     <!-- Run time. docs/dependencies.md says what each is for. -->
-    <armeria.version>1.41.1</armeria.version>
+    <armeria.version>1.44.0</armeria.version>
     <netty.version>4.2.22.Final</netty.version>
     <grpc.version>1.86.0</grpc.version>
     <protobuf.version>3.25.9</protobuf.version>
-    <guava.version>33.6.0-jre</guava.version>
+    <guava.version>33.8.0-jre</guava.version>
     <jackson.version>2.23.1</jackson.version>
-    <micrometer.version>1.17.1</micrometer.version>
-    <prometheus.version>1.7.0</prometheus.version>
+    <micrometer.version>1.18.1</micrometer.version>
+    <prometheus.version>1.10.0</prometheus.version>
     <lmdbjava.version>0.9.3</lmdbjava.version>
     <!-- The version that lmdbjava is built with. -->
     <jnr-ffi.version>2.2.18</jnr-ffi.version>
     <sqlite-jdbc.version>3.55.0.0</sqlite-jdbc.version>
-    <slf4j.version>2.0.17</slf4j.version>
-    <logback.version>1.5.38</logback.version>
+    <slf4j.version>2.0.20</slf4j.version>
+    <logback.version>1.6.10</logback.version>
     <selenium.version>4.53.0</selenium.version>
     <d3-hierarchy.version>3.1.2</d3-hierarchy.version>
     <snakeyaml-engine.version>3.2</snakeyaml-engine.version>
     <picocli.version>4.7.7</picocli.version>
-    <jspecify.version>1.0.0</jspecify.version>
+    <jspecify.version>1.0.1</jspecify.version>
     <errorprone-annotations.version>2.50.0</errorprone-annotations.version>
-    <gson.version>2.14.0</gson.version>
+    <gson.version>2.15.0</gson.version>
     <j2objc-annotations.version>3.1</j2objc-annotations.version>
     <tink.version>1.24.0</tink.version>
     <kubernetes-client.version>27.0.1</kubernetes-client.version>
@@ -623,6 +623,12 @@
                     <include>io.netty:netty-tcnative-*</include>
                   </includes>
                   <message>Netty before 4.2.18 lets anybody who reaches a port keep the server busy, or smuggle requests (CVE-2026-33871, CVE-2026-47244, CVE-2026-89044): raise netty.version.</message>
+                </bannedDependencies>
+                <bannedDependencies>
+                  <excludes>
+                    <exclude>com.linecorp.armeria:armeria:(,1.43)</exclude>
+                  </excludes>
+                  <message>Armeria before 1.43 lets another spelling of a path bypass access rules (CVE-2026-121823): raise armeria.version.</message>
                 </bannedDependencies>
                 <bannedDependencies>
                   <excludes>
