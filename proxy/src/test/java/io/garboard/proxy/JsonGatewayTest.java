@@ -97,6 +97,22 @@ final class JsonGatewayTest {
         assertThat(response.body()).isEqualTo(answer);
     }
 
+    /** curl holds a large body back until the server asks for it. */
+    @Test
+    void aClientThatExpectsContinueIsAskedForItsBodyOrRefusedAtOnce() throws Exception {
+        String headers =
+                " HTTP/1.1\r\nHost: localhost\r\nExpect: 100-continue\r\nContent-Length: " + GET.length() + "\r\n\r\n";
+        try (RawHttp1 client = new RawHttp1(PROXY.url().port())) {
+            client.send("POST /v3/kv/range" + headers);
+            assertThat(client.readStatus()).isEqualTo("100");
+            client.send(GET);
+            assertThat(client.readStatus()).isEqualTo("200");
+
+            client.send("POST /v3/nope" + headers);
+            assertThat(client.readStatus()).isEqualTo("404");
+        }
+    }
+
     @Test
     void onlyPostsAreServed() throws Exception {
         HttpRequest get = HttpRequest.newBuilder(URI.create("http://" + PROXY.address() + "/v3/kv/range"))
