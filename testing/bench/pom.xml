@@ -39,8 +39,8 @@
       <artifactId>jspecify</artifactId>
     </dependency>
     <dependency>
-      <groupId>com.linecorp.armeria</groupId>
-      <artifactId>armeria-grpc</artifactId>
+      <groupId>io.grpc</groupId>
+      <artifactId>grpc-netty</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

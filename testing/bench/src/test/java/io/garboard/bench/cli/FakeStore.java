@@ -1,9 +1,7 @@
 package io.garboard.bench.cli;
 
 import com.google.protobuf.ByteString;
-import com.linecorp.armeria.server.Server;
-import com.linecorp.armeria.server.ServiceRequestContext;
-import com.linecorp.armeria.server.grpc.GrpcService;
+import io.garboard.bench.wire.TestServer;
 import io.garboard.etcd.mvcc.KeyValue;
 import io.garboard.etcd.rpc.AuthDisableRequest;
 import io.garboard.etcd.rpc.AuthDisableResponse;
@@ -43,8 +41,6 @@ import io.garboard.etcd.rpc.StatusRequest;
 import io.garboard.etcd.rpc.StatusResponse;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.Set;
@@ -63,25 +59,15 @@ final class FakeStore implements AutoCloseable {
     volatile long quotaBytes;
     volatile long bytesPerKey;
 
-    private final Server server = Server.builder()
-            .http(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
-            .requestTimeoutMillis(0)
-            .service(GrpcService.builder()
-                    .addServices(new Kv(), new Leases(), new Auth(), new Maintenance())
-                    .build())
-            .build();
-
-    FakeStore() {
-        server.start().join();
-    }
+    private final TestServer server = new TestServer(new Kv(), new Leases(), new Auth(), new Maintenance());
 
     String url() {
-        return "http://127.0.0.1:" + server.activeLocalPort();
+        return "http://127.0.0.1:" + server.address().getPort();
     }
 
     @Override
     public void close() {
-        server.stop().join();
+        server.close();
     }
 
     private Set<String> between(ByteString from, ByteString to) {
@@ -204,8 +190,7 @@ final class FakeStore implements AutoCloseable {
     private final class Maintenance extends MaintenanceGrpc.MaintenanceImplBase {
         @Override
         public void status(StatusRequest request, StreamObserver<StatusResponse> responses) {
-            if (needsToken
-                    && !ServiceRequestContext.current().request().headers().contains("token")) {
+            if (needsToken && TestServer.token() == null) {
                 responses.onError(Status.INVALID_ARGUMENT.asException());
                 return;
             }

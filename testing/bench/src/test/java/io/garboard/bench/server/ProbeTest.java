@@ -2,33 +2,36 @@ package io.garboard.bench.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.linecorp.armeria.common.HttpResponse;
-import com.linecorp.armeria.common.HttpStatus;
-import com.linecorp.armeria.common.ResponseHeaders;
-import com.linecorp.armeria.server.grpc.GrpcService;
 import io.garboard.bench.wire.TestServer;
 import io.garboard.etcd.rpc.AuthGrpc;
 import io.garboard.etcd.rpc.AuthenticateRequest;
 import io.garboard.etcd.rpc.AuthenticateResponse;
+import io.garboard.etcd.rpc.KVGrpc;
+import io.garboard.etcd.rpc.RangeRequest;
+import io.garboard.etcd.rpc.RangeResponse;
+import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import org.junit.jupiter.api.Test;
 
 class ProbeTest {
 
     @Test
     void logsInToAMemberThatRequiresAToken() throws Exception {
-        try (TestServer server =
-                new TestServer(builder -> builder.http(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
-                        .service(GrpcService.builder().addService(new Auth()).build())
-                        .decorator(
-                                "/etcdserverpb.KV/Range",
-                                (service, context, request) -> request.headers().contains("token", "valid")
-                                        ? service.serve(context, request)
-                                        : HttpResponse.of(ResponseHeaders.of(HttpStatus.OK, "grpc-status", "3"))))) {
+        try (TestServer server = new TestServer(new Auth(), new Kv())) {
             assertThat(Probe.isServing(server.address(), null, false)).isFalse();
             assertThat(Probe.isServing(server.address(), null, true)).isTrue();
+        }
+    }
+
+    private static final class Kv extends KVGrpc.KVImplBase {
+        @Override
+        public void range(RangeRequest request, StreamObserver<RangeResponse> responses) {
+            if ("valid".equals(TestServer.token())) {
+                responses.onNext(RangeResponse.getDefaultInstance());
+                responses.onCompleted();
+            } else {
+                responses.onError(Status.INVALID_ARGUMENT.asRuntimeException());
+            }
         }
     }
 

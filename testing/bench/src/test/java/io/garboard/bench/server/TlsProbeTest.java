@@ -2,8 +2,8 @@ package io.garboard.bench.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.linecorp.armeria.common.TlsKeyPair;
 import io.garboard.bench.wire.TestServer;
+import io.grpc.TlsServerCredentials;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -16,9 +16,8 @@ class TlsProbeTest {
     @Test
     void theClientSpeaksTlsWithTheCertificateThatServersAreGiven(@TempDir Path directory) throws Exception {
         TlsMaterial material = TlsMaterial.create(directory);
-        try (TestServer server = new TestServer(builder -> builder.https(0)
-                .tls(TlsKeyPair.of(
-                        material.key().toFile(), material.certificate().toFile())))) {
+        try (TestServer server = new TestServer(TlsServerCredentials.create(
+                material.certificate().toFile(), material.key().toFile()))) {
             ExternalServers servers = ExternalServers.at(
                     List.of("https://127.0.0.1:" + server.address().getPort()));
             assertThat(Probe.status(servers).getVersion()).isEqualTo("test");
@@ -30,7 +29,7 @@ class TlsProbeTest {
     @Test
     void probeOfClosedPortFails() throws Exception {
         int port;
-        try (TestServer server = new TestServer(builder -> builder.http(0))) {
+        try (TestServer server = new TestServer()) {
             port = server.address().getPort();
         }
         assertThat(Probe.isServing(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), null, false))

@@ -11,6 +11,7 @@ import io.garboard.etcd.rpc.RangeResponse;
 import io.garboard.etcd.rpc.WatchCreateRequest;
 import io.garboard.etcd.rpc.WatchRequest;
 import io.garboard.etcd.rpc.WatchResponse;
+import io.grpc.InsecureServerCredentials;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -22,7 +23,7 @@ import org.junit.jupiter.api.Test;
 
 class GrpcClientTest {
 
-    private final TestServer server = new TestServer(builder -> builder.http(0));
+    private final TestServer server = new TestServer(InsecureServerCredentials.create());
     private final Responses answers = new Responses();
 
     @AfterEach

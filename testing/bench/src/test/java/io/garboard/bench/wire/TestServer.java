@@ -1,9 +1,6 @@
 package io.garboard.bench.wire;
 
 import com.google.protobuf.ByteString;
-import com.linecorp.armeria.server.Server;
-import com.linecorp.armeria.server.ServerBuilder;
-import com.linecorp.armeria.server.grpc.GrpcService;
 import io.garboard.etcd.mvcc.KeyValue;
 import io.garboard.etcd.rpc.KVGrpc;
 import io.garboard.etcd.rpc.MaintenanceGrpc;
@@ -17,47 +14,86 @@ import io.garboard.etcd.rpc.StatusResponse;
 import io.garboard.etcd.rpc.WatchGrpc;
 import io.garboard.etcd.rpc.WatchRequest;
 import io.garboard.etcd.rpc.WatchResponse;
+import io.grpc.BindableService;
+import io.grpc.Context;
+import io.grpc.Contexts;
+import io.grpc.InsecureServerCredentials;
+import io.grpc.Metadata;
+import io.grpc.Server;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerCredentials;
+import io.grpc.ServerInterceptor;
 import io.grpc.Status;
+import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.util.function.Consumer;
+import java.util.List;
 
-/** A gRPC server made with a library, whose answers tell what was asked. */
+/** A server of grpc-java's on loopback. */
 public final class TestServer implements AutoCloseable {
+
+    private static final Context.Key<String> TOKEN = Context.key("token");
 
     private final Server server;
 
-    /** Starts it; {@code protocol} opens the port: {@code http(0)}, or {@code https(0)} with a certificate. */
-    public TestServer(Consumer<ServerBuilder> protocol) {
-        ServerBuilder builder = Server.builder()
-                .maxRequestLength(0)
-                .requestTimeoutMillis(0)
-                .http2InitialStreamWindowSize(65535)
-                .service(GrpcService.builder()
-                        .maxRequestMessageLength(100 << 20)
-                        .maxResponseMessageLength(100 << 20)
-                        .addService(new Kv())
-                        .addService(new Watch())
-                        .addService(new Maintenance())
-                        .build());
-        protocol.accept(builder);
-        server = builder.build();
-        server.start().join();
+    /** Serves only the given services, without TLS. */
+    public TestServer(BindableService... services) {
+        this(InsecureServerCredentials.create(), List.of(services));
+    }
+
+    /** Serves puts, ranges, watches and the status, with answers that tell what was asked. */
+    public TestServer(ServerCredentials credentials) {
+        this(credentials, List.of(new Kv(), new Watch(), new Maintenance()));
+    }
+
+    private TestServer(ServerCredentials credentials, List<BindableService> services) {
+        NettyServerBuilder builder = NettyServerBuilder.forAddress(
+                        new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), credentials)
+                .flowControlWindow(65535)
+                .maxInboundMessageSize(100 << 20)
+                .intercept(new Tokens());
+        services.forEach(builder::addService);
+        try {
+            server = builder.build().start();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** Returns the token of the call that a service is handling, or null if it has none. */
+    public static String token() {
+        return TOKEN.get();
     }
 
     /** Where it listens. */
     public InetSocketAddress address() {
-        return new InetSocketAddress(InetAddress.getLoopbackAddress(), server.activeLocalPort());
+        return new InetSocketAddress(InetAddress.getLoopbackAddress(), server.getPort());
     }
 
     @Override
     public void close() {
-        server.stop().join();
+        try {
+            server.shutdownNow().awaitTermination();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private static final class Tokens implements ServerInterceptor {
+        @Override
+        public <I, O> ServerCall.Listener<I> interceptCall(
+                ServerCall<I, O> call, Metadata headers, ServerCallHandler<I, O> next) {
+            String token = headers.get(Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER));
+            return Contexts.interceptCall(Context.current().withValue(TOKEN, token), call, headers, next);
+        }
     }
 
     /** Put answers with the size of the value as revision; a range with as many bytes as its limit says. */
-    private static final class Kv extends KVGrpc.KVImplBase {
+    public static final class Kv extends KVGrpc.KVImplBase {
         @Override
         public void put(PutRequest request, StreamObserver<PutResponse> responses) {
             if (request.getKey().isEmpty()) {

@@ -3,7 +3,6 @@ package io.garboard.bench.workload;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.linecorp.armeria.server.grpc.GrpcService;
 import io.garboard.bench.load.ProcessUsage;
 import io.garboard.bench.server.Servers;
 import io.garboard.bench.wire.Guard;
@@ -24,7 +23,6 @@ import io.garboard.etcd.rpc.AuthenticateResponse;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -83,9 +81,7 @@ class TokenWorkloadTest {
     }
 
     private void run(@Nullable String token) throws IOException {
-        try (TestServer server =
-                new TestServer(builder -> builder.http(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
-                        .service(GrpcService.builder().addService(new Auth()).build()))) {
+        try (TestServer server = new TestServer(new Auth(), new TestServer.Kv())) {
             Session session = new Session(
                     new Running(List.of(server.address()), null, token, ProcessUsage.UNKNOWN, 0),
                     1,
