@@ -144,6 +144,7 @@ class AgedBackupTest {
 
     private static void age(ServerProcess member, WrongClock clock) throws Exception {
         Etcdctl etcdctl = new Etcdctl(member.endpoint());
+        etcdctl.insist("put", "/registry/namespaces/shop", "x");
         etcdctl.insist("put", DELETED, "hunter2");
         try (EtcdClient client = member.connect()) {
             ClusterWrites writes = new ClusterWrites(client, NODES);
