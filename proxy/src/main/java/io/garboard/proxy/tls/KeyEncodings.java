@@ -47,17 +47,22 @@ public final class KeyEncodings {
         } else {
             info = PrivateKeyInfo.getInstance(key);
         }
-        return supported(new JcaPEMKeyConverter().getPrivateKey(info));
+        return supported(converter().getPrivateKey(info));
     }
 
     /** PKCS #1 begins with the modulus, and X.509 with the algorithm. */
     static PublicKey publicKey(byte[] encoded) throws IOException {
         ASN1Sequence key = ASN1Sequence.getInstance(encoded);
-        return supported(new JcaPEMKeyConverter()
+        return supported(converter()
                 .getPublicKey(
                         key.getObjectAt(0) instanceof ASN1Integer
                                 ? new SubjectPublicKeyInfo(RSA, key)
                                 : SubjectPublicKeyInfo.getInstance(key)));
+    }
+
+    /** Only Bouncy Castle's provider has the default name, ECDSA, and Armeria registers it while it builds a TLS context. */
+    private static JcaPEMKeyConverter converter() {
+        return new JcaPEMKeyConverter().setAlgorithmMapping(X9ObjectIdentifiers.id_ecPublicKey, "EC");
     }
 
     /** The converter also takes kinds that etcd refuses, such as DSA. */

@@ -2,15 +2,18 @@ package io.garboard.proxy.tls;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.linecorp.armeria.common.TlsKeyPair;
+import com.linecorp.armeria.internal.common.util.MinifiedBouncyCastleProvider;
 import java.io.IOException;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyPairGenerator;
+import java.security.PublicKey;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -47,6 +50,20 @@ class PemFileTest {
                 assertThat(file(text, charset).privateKey()).isEqualTo(pair.privateKey());
             }
         }
+    }
+
+    /** Armeria registers a provider for the whole process while any thread builds a TLS context. */
+    @Test
+    void keysAreReadWhileArmeriaBuildsAContext() throws Exception {
+        PublicKey expected = pair.certificateChain().get(0).getPublicKey();
+        PemFile file = file(key + SelfSigned.pem("PUBLIC KEY", expected.getEncoded()), UTF_8);
+        MinifiedBouncyCastleProvider.call(() -> {
+            assertThatCode(() -> {
+                        assertThat(file.privateKey()).isEqualTo(pair.privateKey());
+                        assertThat(file.publicKey()).isEqualTo(expected);
+                    })
+                    .doesNotThrowAnyException();
+        });
     }
 
     @Test
