@@ -2,7 +2,6 @@ package io.garboard.proxy.json;
 
 import com.google.protobuf.Message;
 import com.google.protobuf.MessageLite;
-import com.linecorp.armeria.common.ExchangeType;
 import com.linecorp.armeria.common.HttpHeaderNames;
 import com.linecorp.armeria.common.HttpMethod;
 import com.linecorp.armeria.common.HttpRequest;
@@ -10,7 +9,6 @@ import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.RequestHeaders;
 import com.linecorp.armeria.server.HttpService;
-import com.linecorp.armeria.server.RoutingContext;
 import com.linecorp.armeria.server.ServerBuilder;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import io.garboard.proxy.AccessRules;
@@ -85,22 +83,7 @@ public final class JsonGateway {
 
     /** Installs the gateway under {@code /v3/} and {@code /v3beta/}. */
     public void install(ServerBuilder server, AccessRules access) {
-        HttpService api = new HttpService() {
-            @Override
-            public HttpResponse serve(ServiceRequestContext ctx, HttpRequest request) {
-                return respond(ctx, request, access);
-            }
-
-            /** Armeria writes a whole response at once, but a stream's headers and first message separately. */
-            @Override
-            public ExchangeType exchangeType(RoutingContext routing) {
-                Method<?, ?> method = method(routing.result().routingResult().path());
-                return method == null || method.isUnary()
-                        ? ExchangeType.REQUEST_STREAMING
-                        : ExchangeType.BIDI_STREAMING;
-            }
-        };
-        HttpService guarded = new AccessControl(api, access);
+        HttpService guarded = new AccessControl((ctx, request) -> respond(ctx, request, access), access);
         server.serviceUnder("/v3/", guarded).serviceUnder("/v3beta/", guarded);
     }
 
@@ -113,7 +96,8 @@ public final class JsonGateway {
                     HttpStatus.BAD_REQUEST,
                     "CommonName of client sending a request against gateway will be ignored and not used as expected");
         }
-        Method<?, ?> method = method(ctx.mappedPath());
+        String name = paths.get(ctx.mappedPath());
+        Method<?, ?> method = name == null ? null : methods.find(name);
         Status refused = refusal(request.headers(), method != null, access);
         if (method == null || refused != null) {
             request.abort();
@@ -135,11 +119,6 @@ public final class JsonGateway {
                 ctx.alloc());
         call(method, start).begin();
         return stream.response();
-    }
-
-    private @Nullable Method<?, ?> method(String path) {
-        String name = paths.get(path);
-        return name == null ? null : methods.find(name);
     }
 
     private static @Nullable Status refusal(RequestHeaders headers, boolean pathIsKnown, AccessRules access) {
