@@ -2,18 +2,20 @@ package io.garboard.proxy.tls;
 
 import java.io.IOException;
 import java.security.GeneralSecurityException;
-import java.security.Key;
 import java.security.KeyFactory;
 import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.security.interfaces.RSAPrivateCrtKey;
+import java.security.spec.PKCS8EncodedKeySpec;
 import java.security.spec.RSAPublicKeySpec;
 import java.security.spec.X509EncodedKeySpec;
-import java.util.Set;
+import java.util.Map;
 import org.bouncycastle.asn1.ASN1Integer;
+import org.bouncycastle.asn1.ASN1ObjectIdentifier;
 import org.bouncycastle.asn1.ASN1OctetString;
 import org.bouncycastle.asn1.ASN1Sequence;
 import org.bouncycastle.asn1.DERNull;
+import org.bouncycastle.asn1.edec.EdECObjectIdentifiers;
 import org.bouncycastle.asn1.pkcs.PKCSObjectIdentifiers;
 import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
 import org.bouncycastle.asn1.sec.ECPrivateKey;
@@ -26,17 +28,21 @@ import org.bouncycastle.crypto.params.ECPublicKeyParameters;
 import org.bouncycastle.crypto.params.Ed25519PrivateKeyParameters;
 import org.bouncycastle.crypto.util.PrivateKeyFactory;
 import org.bouncycastle.crypto.util.SubjectPublicKeyInfoFactory;
-import org.bouncycastle.openssl.jcajce.JcaPEMKeyConverter;
 
 /** Key conversions that the JDK lacks. As in Go, a key's structure tells its encoding, and its PEM label does not. */
 public final class KeyEncodings {
     private static final AlgorithmIdentifier RSA =
             new AlgorithmIdentifier(PKCSObjectIdentifiers.rsaEncryption, DERNull.INSTANCE);
+    private static final Map<ASN1ObjectIdentifier, String> ALGORITHMS = Map.of(
+            PKCSObjectIdentifiers.rsaEncryption, "RSA",
+            X9ObjectIdentifiers.id_ecPublicKey, "EC",
+            EdECObjectIdentifiers.id_Ed25519, "Ed25519",
+            EdECObjectIdentifiers.id_Ed448, "Ed448");
 
     private KeyEncodings() {}
 
     /** After the version, PKCS #1 has the modulus, SEC 1 the secret, and PKCS #8 the algorithm. */
-    static PrivateKey privateKey(byte[] encoded) throws IOException {
+    static PrivateKey privateKey(byte[] encoded) throws GeneralSecurityException, IOException {
         ASN1Sequence key = ASN1Sequence.getInstance(encoded);
         PrivateKeyInfo info;
         if (key.getObjectAt(1) instanceof ASN1Integer) {
@@ -47,30 +53,28 @@ public final class KeyEncodings {
         } else {
             info = PrivateKeyInfo.getInstance(key);
         }
-        return supported(converter().getPrivateKey(info));
+        return factory(info.getPrivateKeyAlgorithm()).generatePrivate(new PKCS8EncodedKeySpec(info.getEncoded()));
     }
 
     /** PKCS #1 begins with the modulus, and X.509 with the algorithm. */
-    static PublicKey publicKey(byte[] encoded) throws IOException {
+    static PublicKey publicKey(byte[] encoded) throws GeneralSecurityException, IOException {
         ASN1Sequence key = ASN1Sequence.getInstance(encoded);
-        return supported(converter()
-                .getPublicKey(
-                        key.getObjectAt(0) instanceof ASN1Integer
-                                ? new SubjectPublicKeyInfo(RSA, key)
-                                : SubjectPublicKeyInfo.getInstance(key)));
+        SubjectPublicKeyInfo info = key.getObjectAt(0) instanceof ASN1Integer
+                ? new SubjectPublicKeyInfo(RSA, key)
+                : SubjectPublicKeyInfo.getInstance(key);
+        return factory(info.getAlgorithm()).generatePublic(new X509EncodedKeySpec(info.getEncoded()));
     }
 
-    /** Only Bouncy Castle's provider has the default name, ECDSA, and Armeria registers it while it builds a TLS context. */
-    private static JcaPEMKeyConverter converter() {
-        return new JcaPEMKeyConverter().setAlgorithmMapping(X9ObjectIdentifiers.id_ecPublicKey, "EC");
-    }
-
-    /** The converter also takes kinds that etcd refuses, such as DSA. */
-    private static <K extends Key> K supported(K key) throws IOException {
-        if (!Set.of("RSA", "EC", "EdDSA").contains(key.getAlgorithm())) {
-            throw new IOException("the key's algorithm is " + key.getAlgorithm());
+    /**
+     * A factory that is not bound to one provider passes a refused key on to the next. Armeria registers a more lenient
+     * one while it builds a TLS context, so such a key would be accepted by chance, and refused at the next start.
+     */
+    private static KeyFactory factory(AlgorithmIdentifier algorithm) throws GeneralSecurityException {
+        String name = ALGORITHMS.get(algorithm.getAlgorithm());
+        if (name == null) {
+            throw new GeneralSecurityException("the key's algorithm is " + algorithm.getAlgorithm());
         }
-        return key;
+        return KeyFactory.getInstance(name, KeyFactory.getInstance(name).getProvider());
     }
 
     public static PublicKey publicKeyOf(PrivateKey key) throws GeneralSecurityException, IOException {

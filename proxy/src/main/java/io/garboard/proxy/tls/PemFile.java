@@ -10,6 +10,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.GeneralSecurityException;
 import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.security.cert.CRLException;
@@ -149,7 +150,7 @@ public final class PemFile {
         }
         try {
             return KeyEncodings.privateKey(blocks.get(0));
-        } catch (IOException | RuntimeException e) {
+        } catch (GeneralSecurityException | IOException | RuntimeException e) {
             throw new TlsFileException(
                     "cannot parse the private key in " + path
                             + " (expected: RSA, ECDSA on a named curve or Ed25519, as PKCS #8, PKCS #1 or SEC 1)",
@@ -170,7 +171,7 @@ public final class PemFile {
         }
         try {
             return KeyEncodings.publicKey(blocks.get(0));
-        } catch (IOException | RuntimeException e) {
+        } catch (GeneralSecurityException | IOException | RuntimeException e) {
             throw new TlsFileException(
                     "cannot parse the public key in " + path + " (expected: RSA, ECDSA or Ed25519)", e, path);
         }

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.linecorp.armeria.common.TlsKeyPair;
 import com.linecorp.armeria.internal.common.util.MinifiedBouncyCastleProvider;
 import java.io.IOException;
+import java.math.BigInteger;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -15,6 +16,13 @@ import java.nio.file.Path;
 import java.security.KeyPairGenerator;
 import java.security.PublicKey;
 import java.util.List;
+import org.bouncycastle.asn1.sec.ECPrivateKey;
+import org.bouncycastle.asn1.x509.AlgorithmIdentifier;
+import org.bouncycastle.asn1.x509.SubjectPublicKeyInfo;
+import org.bouncycastle.asn1.x9.ECNamedCurveTable;
+import org.bouncycastle.asn1.x9.X962Parameters;
+import org.bouncycastle.asn1.x9.X9ECParameters;
+import org.bouncycastle.asn1.x9.X9ObjectIdentifiers;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -64,6 +72,26 @@ class PemFileTest {
                     })
                     .doesNotThrowAnyException();
         });
+    }
+
+    /** A key that is accepted by chance would be refused at the next start. Go refuses both of these too. */
+    @Test
+    void keysThatOnlyArmeriasProviderReadsAreRefused() throws Exception {
+        X9ECParameters curve = ECNamedCurveTable.getByName("P-256");
+        var explicit = new ECPrivateKey(256, BigInteger.TEN, new X962Parameters(curve));
+        var compressed = new SubjectPublicKeyInfo(
+                new AlgorithmIdentifier(X9ObjectIdentifiers.id_ecPublicKey, X9ObjectIdentifiers.prime256v1),
+                curve.getG().getEncoded(true));
+        PemFile file = file(
+                SelfSigned.pem("EC PRIVATE KEY", explicit.getEncoded())
+                        + SelfSigned.pem("PUBLIC KEY", compressed.getEncoded()),
+                UTF_8);
+        Runnable refused = () -> {
+            assertThatThrownBy(file::privateKey).hasMessageContaining("cannot parse the private key");
+            assertThatThrownBy(file::publicKey).hasMessageContaining("cannot parse the public key");
+        };
+        refused.run();
+        MinifiedBouncyCastleProvider.call(refused);
     }
 
     @Test
