@@ -5,6 +5,8 @@ import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
 import java.security.PrivateKey;
 import java.security.PublicKey;
+import java.security.cert.X509Certificate;
+import java.security.interfaces.ECKey;
 import java.security.interfaces.RSAPrivateCrtKey;
 import java.security.spec.PKCS8EncodedKeySpec;
 import java.security.spec.RSAPublicKeySpec;
@@ -15,7 +17,6 @@ import org.bouncycastle.asn1.ASN1ObjectIdentifier;
 import org.bouncycastle.asn1.ASN1OctetString;
 import org.bouncycastle.asn1.ASN1Sequence;
 import org.bouncycastle.asn1.DERNull;
-import org.bouncycastle.asn1.edec.EdECObjectIdentifiers;
 import org.bouncycastle.asn1.pkcs.PKCSObjectIdentifiers;
 import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
 import org.bouncycastle.asn1.sec.ECPrivateKey;
@@ -34,10 +35,14 @@ public final class KeyEncodings {
     private static final AlgorithmIdentifier RSA =
             new AlgorithmIdentifier(PKCSObjectIdentifiers.rsaEncryption, DERNull.INSTANCE);
     private static final Map<ASN1ObjectIdentifier, String> ALGORITHMS = Map.of(
-            PKCSObjectIdentifiers.rsaEncryption, "RSA",
-            X9ObjectIdentifiers.id_ecPublicKey, "EC",
-            EdECObjectIdentifiers.id_Ed25519, "Ed25519",
-            EdECObjectIdentifiers.id_Ed448, "Ed448");
+            PKCSObjectIdentifiers.rsaEncryption,
+            "RSA",
+            X9ObjectIdentifiers.id_ecPublicKey,
+            "EC",
+            new ASN1ObjectIdentifier("1.3.101.112"),
+            "Ed25519",
+            new ASN1ObjectIdentifier("1.3.101.113"),
+            "Ed448");
 
     private KeyEncodings() {}
 
@@ -63,6 +68,16 @@ public final class KeyEncodings {
                 ? new SubjectPublicKeyInfo(RSA, key)
                 : SubjectPublicKeyInfo.getInstance(key);
         return factory(info.getAlgorithm()).generatePublic(new X509EncodedKeySpec(info.getEncoded()));
+    }
+
+    /** The JDK reads a certificate's key with an unbound {@link #factory}, whose provider shows in the key's class. */
+    static X509Certificate requireReadableKey(X509Certificate certificate)
+            throws GeneralSecurityException, IOException {
+        PublicKey key = certificate.getPublicKey();
+        if (key instanceof ECKey && !publicKey(key.getEncoded()).getClass().isInstance(key)) {
+            throw new GeneralSecurityException("this Java cannot read the certificate's key");
+        }
+        return certificate;
     }
 
     /**

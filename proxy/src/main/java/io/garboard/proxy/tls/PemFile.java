@@ -95,14 +95,16 @@ public final class PemFile {
         try {
             LenientCertificateFactory factory = new LenientCertificateFactory();
             for (byte[] block : blocks) {
-                found.add((X509Certificate) factory.engineGenerateCertificate(new ByteArrayInputStream(block)));
+                var parsed = (X509Certificate) factory.engineGenerateCertificate(new ByteArrayInputStream(block));
+                found.add(KeyEncodings.requireReadableKey(parsed));
             }
             if (blocks.isEmpty()) {
-                factory.engineGenerateCertificates(new ByteArrayInputStream(content))
-                        .forEach(one -> found.add((X509Certificate) one));
+                for (var parsed : factory.engineGenerateCertificates(new ByteArrayInputStream(content))) {
+                    found.add(KeyEncodings.requireReadableKey((X509Certificate) parsed));
+                }
             }
-        } catch (CertificateException e) {
-            if (!blocks.isEmpty()) {
+        } catch (GeneralSecurityException | IOException e) {
+            if (!blocks.isEmpty() || !found.isEmpty()) {
                 throw new TlsFileException(
                         "certificate " + (found.size() + 1) + " in " + path
                                 + " is malformed: inspect it with openssl x509",

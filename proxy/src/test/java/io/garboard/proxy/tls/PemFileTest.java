@@ -15,14 +15,18 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyPairGenerator;
 import java.security.PublicKey;
+import java.time.Instant;
+import java.util.Date;
 import java.util.List;
 import org.bouncycastle.asn1.sec.ECPrivateKey;
+import org.bouncycastle.asn1.x500.X500Name;
 import org.bouncycastle.asn1.x509.AlgorithmIdentifier;
 import org.bouncycastle.asn1.x509.SubjectPublicKeyInfo;
 import org.bouncycastle.asn1.x9.ECNamedCurveTable;
 import org.bouncycastle.asn1.x9.X962Parameters;
 import org.bouncycastle.asn1.x9.X9ECParameters;
 import org.bouncycastle.asn1.x9.X9ObjectIdentifiers;
+import org.bouncycastle.cert.X509v3CertificateBuilder;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -92,6 +96,29 @@ class PemFileTest {
         };
         refused.run();
         MinifiedBouncyCastleProvider.call(refused);
+    }
+
+    @Test
+    void certificatesThatOnlyArmeriasProviderReadsAreRefused() throws Exception {
+        X9ECParameters curve = ECNamedCurveTable.getByName("P-256");
+        X500Name name = new X500Name("CN=leaf");
+        Date epoch = Date.from(Instant.EPOCH);
+        for (boolean compressed : List.of(false, true)) {
+            var parameters = compressed ? X9ObjectIdentifiers.prime256v1 : new X962Parameters(curve);
+            var subjectKey = new SubjectPublicKeyInfo(
+                    new AlgorithmIdentifier(X9ObjectIdentifiers.id_ecPublicKey, parameters),
+                    curve.getG().getEncoded(compressed));
+            byte[] der = SelfSigned.sign(
+                    new X509v3CertificateBuilder(name, BigInteger.ONE, epoch, epoch, name, subjectKey),
+                    pair.privateKey());
+            for (PemFile file : List.of(
+                    file(SelfSigned.pem("CERTIFICATE", der), UTF_8),
+                    PemFile.read(Files.write(dir.resolve("file.der"), der)))) {
+                Runnable refused = () -> assertThatThrownBy(file::certificates).isInstanceOf(TlsFileException.class);
+                refused.run();
+                MinifiedBouncyCastleProvider.call(refused);
+            }
+        }
     }
 
     @Test
