@@ -115,10 +115,10 @@ class BackupYearTest {
                     .isZero();
         }
         System.out.printf("most requests of a start %d, of an audit %d; most objects %d%n", start, tick, objects);
-        // Two listings of a day, for the chain and its sizes, and twenty requests for the key check, the probe and
-        // uploads.
-        assertThat(start).as(REPLAY).isBetween(1L, 2 * 12L + 20);
-        assertThat(tick).as(REPLAY).isBetween(1L, 20L);
+        // The probe lists a day for the files' sizes. A start does so twice more, for the chain and its weight.
+        // Twenty requests are for the key check, the audit, the files that the probe opens, and uploads.
+        assertThat(start).as(REPLAY).isBetween(1L, 3 * 12L + 20);
+        assertThat(tick).as(REPLAY).isBetween(1L, 12L + 20);
         // Nine days of change files, and 31 full backups with their proofs and links.
         assertThat(objects).as(REPLAY).isBetween(7 * 48, 9 * 48 + 31 * 5);
         assertRestores();
