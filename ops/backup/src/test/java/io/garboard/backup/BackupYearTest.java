@@ -24,7 +24,8 @@ class BackupYearTest {
 
     private static final long SEED = Long.getLong("seed", 1);
     private static final String REPLAY =
-            "mvn -pl :backup -am test -Dtest=BackupYearTest -Dsurefire.failIfNoSpecifiedTests=false -Dseed=" + SEED;
+            "mvn -pl :backup -am test -Dthorough -Dtest=BackupYearTest -Dsurefire.failIfNoSpecifiedTests=false -Dseed="
+                    + SEED;
 
     private final MemoryStore store = new MemoryStore();
     private final FakeMember member = new FakeMember();
