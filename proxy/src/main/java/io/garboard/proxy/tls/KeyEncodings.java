@@ -6,7 +6,9 @@ import java.security.KeyFactory;
 import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.security.cert.X509Certificate;
+import java.security.interfaces.DSAKey;
 import java.security.interfaces.ECKey;
+import java.security.interfaces.RSAKey;
 import java.security.interfaces.RSAPrivateCrtKey;
 import java.security.spec.PKCS8EncodedKeySpec;
 import java.security.spec.RSAPublicKeySpec;
@@ -70,26 +72,33 @@ public final class KeyEncodings {
         return factory(info.getAlgorithm()).generatePublic(new X509EncodedKeySpec(info.getEncoded()));
     }
 
-    /** The JDK reads a certificate's key with an unbound {@link #factory}, whose provider shows in the key's class. */
-    static X509Certificate requireReadableKey(X509Certificate certificate)
-            throws GeneralSecurityException, IOException {
+    /** The JDK reads a certificate's key with a factory that is not {@link #bound}, whose provider shows in the key's class. */
+    static X509Certificate requireReadableKey(X509Certificate certificate) throws GeneralSecurityException {
         PublicKey key = certificate.getPublicKey();
-        if (key instanceof ECKey && !publicKey(key.getEncoded()).getClass().isInstance(key)) {
-            throw new GeneralSecurityException("this Java cannot read the certificate's key");
+        if (key instanceof ECKey || key instanceof RSAKey || key instanceof DSAKey) {
+            PublicKey read = bound(key.getAlgorithm()).generatePublic(new X509EncodedKeySpec(key.getEncoded()));
+            if (!read.getClass().isInstance(key)) {
+                throw new GeneralSecurityException("this Java cannot read the certificate's key");
+            }
         }
         return certificate;
+    }
+
+    private static KeyFactory factory(AlgorithmIdentifier algorithm) throws GeneralSecurityException {
+        String name = ALGORITHMS.get(algorithm.getAlgorithm());
+        if (name == null) {
+            throw new GeneralSecurityException("the key's algorithm is " + algorithm.getAlgorithm());
+        }
+        return bound(name);
     }
 
     /**
      * A factory that is not bound to one provider passes a refused key on to the next. Armeria registers a more lenient
      * one while it builds a TLS context, so such a key would be accepted by chance, and refused at the next start.
      */
-    private static KeyFactory factory(AlgorithmIdentifier algorithm) throws GeneralSecurityException {
-        String name = ALGORITHMS.get(algorithm.getAlgorithm());
-        if (name == null) {
-            throw new GeneralSecurityException("the key's algorithm is " + algorithm.getAlgorithm());
-        }
-        return KeyFactory.getInstance(name, KeyFactory.getInstance(name).getProvider());
+    private static KeyFactory bound(String algorithm) throws GeneralSecurityException {
+        return KeyFactory.getInstance(
+                algorithm, KeyFactory.getInstance(algorithm).getProvider());
     }
 
     public static PublicKey publicKeyOf(PrivateKey key) throws GeneralSecurityException, IOException {

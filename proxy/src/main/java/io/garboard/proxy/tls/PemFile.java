@@ -103,7 +103,7 @@ public final class PemFile {
                     found.add(KeyEncodings.requireReadableKey((X509Certificate) parsed));
                 }
             }
-        } catch (GeneralSecurityException | IOException e) {
+        } catch (GeneralSecurityException e) {
             if (!blocks.isEmpty() || !found.isEmpty()) {
                 throw new TlsFileException(
                         "certificate " + (found.size() + 1) + " in " + path

@@ -1,6 +1,7 @@
 package io.garboard.proxy.tls;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.security.spec.RSAKeyGenParameterSpec.F4;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -16,8 +17,13 @@ import java.nio.file.Path;
 import java.security.KeyPairGenerator;
 import java.security.PublicKey;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Date;
 import java.util.List;
+import org.bouncycastle.asn1.ASN1ObjectIdentifier;
+import org.bouncycastle.asn1.DERNull;
+import org.bouncycastle.asn1.pkcs.PKCSObjectIdentifiers;
+import org.bouncycastle.asn1.pkcs.RSAPublicKey;
 import org.bouncycastle.asn1.sec.ECPrivateKey;
 import org.bouncycastle.asn1.x500.X500Name;
 import org.bouncycastle.asn1.x509.AlgorithmIdentifier;
@@ -101,24 +107,53 @@ class PemFileTest {
     @Test
     void certificatesThatOnlyArmeriasProviderReadsAreRefused() throws Exception {
         X9ECParameters curve = ECNamedCurveTable.getByName("P-256");
-        X500Name name = new X500Name("CN=leaf");
-        Date epoch = Date.from(Instant.EPOCH);
-        for (boolean compressed : List.of(false, true)) {
-            var parameters = compressed ? X9ObjectIdentifiers.prime256v1 : new X962Parameters(curve);
-            var subjectKey = new SubjectPublicKeyInfo(
-                    new AlgorithmIdentifier(X9ObjectIdentifiers.id_ecPublicKey, parameters),
-                    curve.getG().getEncoded(compressed));
-            byte[] der = SelfSigned.sign(
-                    new X509v3CertificateBuilder(name, BigInteger.ONE, epoch, epoch, name, subjectKey),
-                    pair.privateKey());
-            for (PemFile file : List.of(
-                    file(SelfSigned.pem("CERTIFICATE", der), UTF_8),
-                    PemFile.read(Files.write(dir.resolve("file.der"), der)))) {
+        var explicit = new SubjectPublicKeyInfo(
+                new AlgorithmIdentifier(X9ObjectIdentifiers.id_ecPublicKey, new X962Parameters(curve)),
+                curve.getG().getEncoded(false));
+        var compressed = new SubjectPublicKeyInfo(
+                new AlgorithmIdentifier(X9ObjectIdentifiers.id_ecPublicKey, X9ObjectIdentifiers.prime256v1),
+                curve.getG().getEncoded(true));
+        var shortModulus = new SubjectPublicKeyInfo(
+                new AlgorithmIdentifier(PKCSObjectIdentifiers.rsaEncryption, DERNull.INSTANCE),
+                new RSAPublicKey(
+                        curve.getN().multiply(curve.getN().shiftRight(64).nextProbablePrime()), F4));
+        for (var subjectKey : List.of(explicit, compressed, shortModulus)) {
+            for (PemFile file : certificateFiles(subjectKey)) {
                 Runnable refused = () -> assertThatThrownBy(file::certificates).isInstanceOf(TlsFileException.class);
                 refused.run();
                 MinifiedBouncyCastleProvider.call(refused);
             }
         }
+    }
+
+    /** A bundle of CAs may hold keys of any algorithm, even of one that this Java does not know. */
+    @Test
+    void certificatesAreReadWhileArmeriaBuildsAContext() throws Exception {
+        var keys = new ArrayList<SubjectPublicKeyInfo>();
+        keys.add(new SubjectPublicKeyInfo(new AlgorithmIdentifier(new ASN1ObjectIdentifier("2.999")), new byte[32]));
+        for (String algorithm : List.of("EC", "RSA", "RSASSA-PSS", "DSA", "Ed25519")) {
+            PublicKey generated =
+                    KeyPairGenerator.getInstance(algorithm).generateKeyPair().getPublic();
+            keys.add(SubjectPublicKeyInfo.getInstance(generated.getEncoded()));
+        }
+        for (var subjectKey : keys) {
+            for (PemFile file : certificateFiles(subjectKey)) {
+                Runnable read = () -> assertThatCode(file::certificates).doesNotThrowAnyException();
+                read.run();
+                MinifiedBouncyCastleProvider.call(read);
+            }
+        }
+    }
+
+    /** A certificate for that key, as PEM and as DER. */
+    private List<PemFile> certificateFiles(SubjectPublicKeyInfo subjectKey) throws Exception {
+        X500Name name = new X500Name("CN=leaf");
+        Date epoch = Date.from(Instant.EPOCH);
+        byte[] der = SelfSigned.sign(
+                new X509v3CertificateBuilder(name, BigInteger.ONE, epoch, epoch, name, subjectKey), pair.privateKey());
+        return List.of(
+                file(SelfSigned.pem("CERTIFICATE", der), UTF_8),
+                PemFile.read(Files.write(dir.resolve("file.der"), der)));
     }
 
     @Test
