@@ -2,6 +2,7 @@ package io.garboard.client;
 
 import io.garboard.config.ListenUrl;
 import io.garboard.etcd.rpc.AuthenticateRequest;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -29,6 +30,13 @@ public record UpstreamConfig(
 
     public UpstreamConfig with(Keepalive pings) {
         return new UpstreamConfig(endpoints, tls, user, dialTimeout, pings);
+    }
+
+    /** Loads the TLS files if an endpoint needs them, so that an unusable one fails before the first connection. */
+    public void loadTls() throws IOException {
+        if (endpoints.stream().anyMatch(url -> url.scheme().isTls())) {
+            var unused = tls.newContext("");
+        }
     }
 
     /** Keepalive settings: an HTTP/2 ping is sent after {@code time} without traffic, or never if that is zero. */

@@ -53,9 +53,7 @@ public final class UpstreamEndpoints {
 
     /** @throws IOException if a TLS file cannot be used */
     public UpstreamEndpoints(UpstreamConfig config, EventLoopGroup loops, Transport transport) throws IOException {
-        if (config.endpoints().stream().anyMatch(url -> url.scheme().isTls())) {
-            var unused = config.tls().newContext("");
-        }
+        config.loadTls();
         this.urls = config.endpoints();
         User user = config.user();
         this.login = user == null ? null : new UpstreamLogin(user, this::begin);

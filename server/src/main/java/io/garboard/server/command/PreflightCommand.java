@@ -114,9 +114,9 @@ final class PreflightCommand implements Callable<Integer> {
             check("members", this::members);
         }
         if (proxy != null) {
-            ProxyConfig api = proxy.api();
-            GeneratedConsoleToken token = proxy.generatedConsoleToken();
-            check("ports", () -> clientPorts(api, token));
+            UpstreamProxyConfig settings = proxy;
+            check("ports", () -> clientPorts(settings.api(), settings.generatedConsoleToken()));
+            check("certificates", () -> ImportChecks.certificates(settings));
         } else if (config != null) {
             ProxyFlags flags = config.proxy();
             ImportChecks local = new ImportChecks(config);

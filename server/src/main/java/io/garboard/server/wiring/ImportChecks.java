@@ -9,6 +9,7 @@ import io.garboard.lifecycle.startup.DirState;
 import io.garboard.lifecycle.startup.EtcdImport;
 import io.garboard.lifecycle.startup.ImportSpace;
 import io.garboard.proxy.tls.PemFile;
+import io.garboard.proxy.tls.ReloadingTls;
 import io.garboard.server.config.ServerConfig;
 import io.garboard.server.config.UpstreamProxyConfig;
 import io.garboard.server.launch.DataDirectory;
@@ -106,6 +107,18 @@ public record ImportChecks(ServerConfig config) {
             }
         }
         return expiry.equals(Instant.MAX) ? "none are configured" : "valid until " + expiry;
+    }
+
+    /** Loads the TLS files of {@code garboard proxy}, as its start does. */
+    public static String certificates(UpstreamProxyConfig proxy) throws IOException {
+        if (proxy.api().tls() != null) {
+            var unused = new ReloadingTls(proxy.api().tls());
+        }
+        proxy.upstream().loadTls();
+        if (proxy.successor() != null) {
+            proxy.successor().loadTls();
+        }
+        return "every TLS file can be loaded";
     }
 
     /** Whether Garboard already runs on the data directory, so that there is nothing to import. */

@@ -9,6 +9,7 @@ import io.garboard.core.datadir.Name;
 import io.garboard.core.member.bootstrap.LogBootstrap;
 import io.garboard.core.wal.WalIdentity;
 import io.garboard.lifecycle.startup.StartEnvironment;
+import io.garboard.proxy.tls.CertificateAuthority;
 import io.garboard.server.config.ConfigLoader;
 import io.garboard.server.flags.Flag;
 import io.garboard.server.flags.Flag.Section;
@@ -21,6 +22,8 @@ import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -122,6 +125,50 @@ class CommandsTest {
         Files.writeString(file, pod.formatted(", --upstream-cert=a, --upstream-key=a"));
         assertThat(run("preflight", "--manifest=" + file)).isEqualTo(4);
         assertThat(out()).contains("would act with --upstream-cert");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "cert-file",
+                "key-file",
+                "trusted-ca-file",
+                "upstream-cert",
+                "upstream-key",
+                "upstream-cacert",
+                "successor-cert",
+                "successor-key",
+                "successor-cacert"
+            })
+    void preflightLoadsAProxysTlsFiles(String flag, @TempDir Path directory) throws IOException {
+        CertificateAuthority.Issued ca = CertificateAuthority.create("ca", Instant.now());
+        CertificateAuthority.Issued own =
+                new CertificateAuthority(ca).issue("CN=proxy", List.of("127.0.0.1"), Instant.now());
+        Map<String, String> files = new HashMap<>(
+                Map.of("cert-file", own.certificate(), "key-file", own.key(), "trusted-ca-file", ca.certificate()));
+        List<String> command = new ArrayList<>(List.of(
+                "preflight",
+                "--",
+                "proxy",
+                "--listen-client-urls=https://127.0.0.1:1",
+                "--upstream=https://127.0.0.1:2",
+                "--successor=https://127.0.0.1:3"));
+        for (String cluster : List.of("upstream", "successor")) {
+            files.put(cluster + "-cert", own.certificate());
+            files.put(cluster + "-key", own.key());
+            files.put(cluster + "-cacert", ca.certificate());
+        }
+        for (Map.Entry<String, String> file : files.entrySet()) {
+            command.add(
+                    "--" + file.getKey() + "=" + Files.writeString(directory.resolve(file.getKey()), file.getValue()));
+        }
+        assertThat(run(command.toArray(String[]::new))).as(out()).isZero();
+
+        Path onOneLine =
+                Files.writeString(directory.resolve(flag), files.get(flag).replace('\n', ' '));
+
+        assertThat(run(command.toArray(String[]::new))).as(out()).isEqualTo(4);
+        assertThat(out()).contains("FAIL  certificates", onOneLine.toString());
     }
 
     @Test
