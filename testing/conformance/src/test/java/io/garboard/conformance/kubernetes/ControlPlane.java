@@ -298,7 +298,16 @@ final class ControlPlane implements AutoCloseable {
         if (!type.isEmpty()) {
             request.header("Content-Type", type);
         }
-        return client.send(request.build(), BodyHandlers.ofString());
+        long deadline = System.nanoTime() + PATIENCE.toNanos();
+        while (true) {
+            HttpResponse<String> response = client.send(request.build(), BodyHandlers.ofString());
+            // A watch cache refuses lists while it is filled, at a start and after a restore. client-go retries them too.
+            if (!response.body().contains("storage is (re)initializing") || System.nanoTime() - deadline > 0) {
+                return response;
+            }
+            TimeUnit.SECONDS.sleep(
+                    response.headers().firstValueAsLong("Retry-After").orElse(1));
+        }
     }
 
     /** Sends an object until it is taken: the API server tells of its store's troubles. */
