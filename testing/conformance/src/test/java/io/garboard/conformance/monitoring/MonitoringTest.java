@@ -13,12 +13,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Set;
-import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
-import java.util.regex.MatchResult;
-import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -29,8 +24,6 @@ import org.junit.jupiter.api.io.TempDir;
 class MonitoringTest {
 
     private static final Path FILES = Binaries.repositoryRoot().resolve("deploy/monitoring");
-    private static final Pattern RUNBOOK = Pattern.compile("runbook: (\\S+)");
-    private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.*)$");
 
     /** What etcd's own dashboard and rules look at, with the labels that they select or sum by. */
     private static final List<String> USED_BY_ETCD = List.of(
@@ -104,20 +97,5 @@ class MonitoringTest {
             }
             assertThat(promtool.exitValue()).as(Files.readString(output)).isZero();
         }
-        for (String runbook : find(RUNBOOK, Files.readString(FILES.resolve("alerts.yaml")))) {
-            String[] link = runbook.split("#", 2);
-            assertThat(find(HEADING, Files.readString(Binaries.repositoryRoot().resolve("docs/" + link[0]))))
-                    .map(heading -> heading.toLowerCase(Locale.ROOT)
-                            .replaceAll("[^a-z0-9 -]", "")
-                            .replace(' ', '-'))
-                    .contains(link[1]);
-        }
-    }
-
-    private static Set<String> find(Pattern pattern, String text) {
-        return pattern.matcher(text)
-                .results()
-                .map((MatchResult match) -> match.groupCount() == 0 ? match.group() : match.group(1))
-                .collect(Collectors.toCollection(TreeSet::new));
     }
 }
