@@ -301,8 +301,9 @@ final class ControlPlane implements AutoCloseable {
         long deadline = System.nanoTime() + PATIENCE.toNanos();
         while (true) {
             HttpResponse<String> response = client.send(request.build(), BodyHandlers.ofString());
-            // A watch cache refuses lists while it is filled, at a start and after a restore. client-go retries them too.
-            if (!response.body().contains("storage is (re)initializing") || System.nanoTime() - deadline > 0) {
+            // A watch cache refuses lists while it fills, as after a restore. client-go retries them too.
+            boolean isFilling = response.statusCode() == 429 && response.body().contains("storage is (re)initializing");
+            if (!isFilling || System.nanoTime() - deadline > 0) {
                 return response;
             }
             TimeUnit.SECONDS.sleep(
