@@ -12,6 +12,8 @@ import io.garboard.etcd.rpc.LeaseLeasesRequest;
 import io.garboard.etcd.rpc.MaintenanceGrpc;
 import io.garboard.etcd.rpc.PutRequest;
 import io.garboard.etcd.rpc.RangeRequest;
+import io.garboard.etcd.rpc.RequestOp;
+import io.garboard.etcd.rpc.TxnRequest;
 import io.garboard.etcd.rpc.WatchCreateRequest;
 import java.io.IOException;
 import java.util.ArrayDeque;
@@ -128,9 +130,21 @@ final class DifferentialRun implements AutoCloseable {
 
     private void crash() throws IOException {
         watches.sync();
+        step(Call.of(KVGrpc.getTxnMethod(), putBesideAFutureRange()));
+        other.crash(); // first, before its backend has committed that
         etcd.crash();
-        other.crash();
         remember("crash and restart of both");
+    }
+
+    /** A transaction that is in the log but was refused: replaying the log must refuse it again. */
+    private static TxnRequest putBesideAFutureRange() {
+        ByteString key = ByteString.copyFromUtf8("a/refused");
+        return TxnRequest.newBuilder()
+                .addSuccess(RequestOp.newBuilder()
+                        .setRequestPut(PutRequest.newBuilder().setKey(key).setValue(key)))
+                .addSuccess(RequestOp.newBuilder()
+                        .setRequestRange(RangeRequest.newBuilder().setKey(key).setRevision(Long.MAX_VALUE)))
+                .build();
     }
 
     private void finish(int operations) {

@@ -1,8 +1,11 @@
 package io.garboard.conformance.differential;
 
+import com.google.protobuf.ByteString;
 import io.garboard.conformance.harness.EtcdClient;
 import io.garboard.conformance.harness.ServerKind;
 import io.garboard.conformance.harness.ServerProcess;
+import io.garboard.etcd.rpc.HashRequest;
+import io.garboard.etcd.rpc.RangeRequest;
 import java.io.IOException;
 import java.util.stream.Stream;
 
@@ -42,6 +45,15 @@ final class Side implements AutoCloseable {
 
     /** Kills the server without warning and starts it again. */
     void crash() throws IOException {
+        if (server.kind() == ServerKind.ETCD || server.kind() == ServerKind.PROXY) {
+            // etcd replays a transaction without its ranges, and so applies one that a range's revision had failed
+            // (etcd issue 18667). The read waits until it has applied its log, and Hash commits its backend.
+            client.kv()
+                    .range(RangeRequest.newBuilder()
+                            .setKey(ByteString.copyFromUtf8("a"))
+                            .build());
+            client.maintenance().hash(HashRequest.getDefaultInstance());
+        }
         watches.close();
         client.close();
         server.kill();
