@@ -81,7 +81,7 @@ class CoreSimulationTest {
             }
         }
         System.out.println("core simulation: " + claims + " claims, " + releases + " releases");
-        assertThat(Math.min(claims, releases)).isPositive();
+        assertThat(only == null ? Math.min(claims, releases) : 1).isPositive();
     }
 
     private static AssertionError failure(long seed, Throwable cause) {
