@@ -106,7 +106,7 @@
     <errorprone.version>2.42.0</errorprone.version>
     <nullaway.version>0.12.10</nullaway.version>
     <errorprone.plugin>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-sources/.*</errorprone.plugin>
-    <palantir-java-format.version>2.80.0</palantir-java-format.version>
+    <palantir-java-format.version>2.103.0</palantir-java-format.version>
 
     <javac.lint>all,-processing,-serial,-classfile,-options</javac.lint>
 
@@ -575,7 +575,7 @@
         <plugin>
           <groupId>com.diffplug.spotless</groupId>
           <artifactId>spotless-maven-plugin</artifactId>
-          <version>3.0.0</version>
+          <version>3.12.0</version>
           <configuration>
             <java>
               <includes>

@@ -104,11 +104,11 @@
           <plugin>
             <groupId>com.diffplug.spotless</groupId>
             <artifactId>spotless-maven-plugin</artifactId>
-            <version>3.0.0</version>
+            <version>3.12.0</version>
             <configuration>
               <java>
                 <palantirJavaFormat>
-                  <version>2.80.0</version>
+                  <version>2.103.0</version>
                 </palantirJavaFormat>
                 <removeUnusedImports/>
               </java>

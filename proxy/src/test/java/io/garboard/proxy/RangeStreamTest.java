@@ -197,9 +197,9 @@ final class RangeStreamTest {
         PROXY.member.kv.crash = Status.INTERNAL.asRuntimeException(); // which is not logged
         try {
             for (int i = 0; i < 1_500; i++) {
-                StatusRuntimeException thrown =
-                        catchThrowableOfType(StatusRuntimeException.class, () -> kv.rangeStream(all().build())
-                                .hasNext());
+                StatusRuntimeException thrown = catchThrowableOfType(
+                        StatusRuntimeException.class,
+                        () -> kv.rangeStream(all().build()).hasNext());
                 assertThat(thrown.getStatus().getCode()).isEqualTo(Status.Code.INTERNAL);
             }
         } finally {

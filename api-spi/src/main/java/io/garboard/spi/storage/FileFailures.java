@@ -22,12 +22,11 @@ public final class FileFailures {
      */
     public static StorageException of(IOException failure, String what, Path file) {
         Kind kind = isOutOfSpace(failure) ? Kind.FULL : kindOfUnexplained(file);
-        String advice =
-                switch (kind) {
-                    case FULL -> "free some disk space";
-                    case REFUSED -> "give the server's user read and write permission";
-                    case CORRUPT, TRANSIENT -> "check the disk";
-                };
+        String advice = switch (kind) {
+            case FULL -> "free some disk space";
+            case REFUSED -> "give the server's user read and write permission";
+            case CORRUPT, TRANSIENT -> "check the disk";
+        };
         return new StorageException(kind, what + ": " + failure + ": " + advice, failure);
     }
 

@@ -225,8 +225,9 @@ class CompactionTest {
             });
             assertThatThrownBy(() -> storage.reclaimSpace(pace, () -> false))
                     .hasMessageContaining("located page was wrong type")
-                    .isInstanceOfSatisfying(StorageException.class, e -> assertThat(e.isDamage())
-                            .isEqualTo(isLive));
+                    .isInstanceOfSatisfying(
+                            StorageException.class,
+                            e -> assertThat(e.isDamage()).isEqualTo(isLive));
             if (!isLive) {
                 assertThat(storage.reclaimSpace(1 << 20)).isPositive();
                 try (ReadView view = storage.openReadView()) {

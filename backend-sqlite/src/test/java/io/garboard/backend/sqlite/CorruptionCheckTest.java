@@ -60,8 +60,9 @@ class CorruptionCheckTest {
         try (StateMachineStorage storage = new SqliteStorageProvider().open(config)) {
             storage.openReadView().close();
             assertThatThrownBy(() -> storage.rewrite(() -> false))
-                    .isInstanceOfSatisfying(StorageException.class, e -> assertThat(e.isDamage())
-                            .isTrue());
+                    .isInstanceOfSatisfying(
+                            StorageException.class,
+                            e -> assertThat(e.isDamage()).isTrue());
 
             Process other = new ProcessBuilder(
                             Path.of(System.getProperty("java.home"), "bin", "java")

@@ -82,13 +82,11 @@ record PluginContract(String name) {
     }
 
     KeyServiceException failure(String method, StatusRuntimeException failure) {
-        KeyServiceException.Kind kind =
-                switch (failure.getStatus().getCode()) {
-                    case PERMISSION_DENIED, UNAUTHENTICATED, FAILED_PRECONDITION, INVALID_ARGUMENT, NOT_FOUND ->
-                        REFUSED;
-                    case UNIMPLEMENTED, OUT_OF_RANGE, ALREADY_EXISTS -> INVALID_ANSWER;
-                    default -> UNAVAILABLE;
-                };
+        KeyServiceException.Kind kind = switch (failure.getStatus().getCode()) {
+            case PERMISSION_DENIED, UNAUTHENTICATED, FAILED_PRECONDITION, INVALID_ARGUMENT, NOT_FOUND -> REFUSED;
+            case UNIMPLEMENTED, OUT_OF_RANGE, ALREADY_EXISTS -> INVALID_ANSWER;
+            default -> UNAVAILABLE;
+        };
         return new KeyServiceException(
                 kind, name + " failed on " + method + ": " + describe(failure) + advice(failure), failure);
     }

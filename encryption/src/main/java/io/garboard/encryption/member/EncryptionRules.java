@@ -372,15 +372,14 @@ final class EncryptionRules {
     }
 
     private UnusableValueException unusable(ValueCipherException failure, @Nullable KeyValueRow row) {
-        boolean retriable =
-                switch (failure.kind()) {
-                    // After WRONG_KEY the value is intact too: the key service may get the KEK back, or be throttled.
-                    case KEY_UNAVAILABLE, WRONG_KEY -> true;
-                    // An epoch is replicated before any value that uses it. So an epoch that is in the replicated
-                    // keyring is merely not unwrapped yet, and any other epoch never existed.
-                    case UNKNOWN_EPOCH -> isReplicated(failure.epoch());
-                    default -> false;
-                };
+        boolean retriable = switch (failure.kind()) {
+            // After WRONG_KEY the value is intact too: the key service may get the KEK back, or be throttled.
+            case KEY_UNAVAILABLE, WRONG_KEY -> true;
+            // An epoch is replicated before any value that uses it. So an epoch that is in the replicated
+            // keyring is merely not unwrapped yet, and any other epoch never existed.
+            case UNKNOWN_EPOCH -> isReplicated(failure.epoch());
+            default -> false;
+        };
         String which = row == null ? "" : " of " + describe(row);
         return new UnusableValueException(
                 retriable ? EtcdError.KEYS_UNAVAILABLE : EtcdError.VALUE_UNREADABLE,

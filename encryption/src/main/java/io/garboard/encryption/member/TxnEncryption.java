@@ -33,23 +33,22 @@ final class TxnEncryption {
 
     private static boolean touches(List<RequestOp> branch, EncryptionRules rules) {
         for (RequestOp op : branch) {
-            boolean touched =
-                    switch (op.getRequestCase()) {
-                        case REQUEST_RANGE -> {
-                            RangeRequest range = op.getRequestRange();
-                            yield rules.mayBeEncrypted(range.getKey(), range.getRangeEnd());
-                        }
-                        case REQUEST_PUT -> {
-                            PutRequest put = op.getRequestPut();
-                            yield rules.isSecret(put.getKey()) || rules.mayBeEncrypted(put.getKey());
-                        }
-                        case REQUEST_DELETE_RANGE -> {
-                            DeleteRangeRequest delete = op.getRequestDeleteRange();
-                            yield delete.getPrevKv() && rules.mayBeEncrypted(delete.getKey(), delete.getRangeEnd());
-                        }
-                        case REQUEST_TXN -> touches(op.getRequestTxn(), rules);
-                        case REQUEST_NOT_SET -> false;
-                    };
+            boolean touched = switch (op.getRequestCase()) {
+                case REQUEST_RANGE -> {
+                    RangeRequest range = op.getRequestRange();
+                    yield rules.mayBeEncrypted(range.getKey(), range.getRangeEnd());
+                }
+                case REQUEST_PUT -> {
+                    PutRequest put = op.getRequestPut();
+                    yield rules.isSecret(put.getKey()) || rules.mayBeEncrypted(put.getKey());
+                }
+                case REQUEST_DELETE_RANGE -> {
+                    DeleteRangeRequest delete = op.getRequestDeleteRange();
+                    yield delete.getPrevKv() && rules.mayBeEncrypted(delete.getKey(), delete.getRangeEnd());
+                }
+                case REQUEST_TXN -> touches(op.getRequestTxn(), rules);
+                case REQUEST_NOT_SET -> false;
+            };
             if (touched) {
                 return true;
             }

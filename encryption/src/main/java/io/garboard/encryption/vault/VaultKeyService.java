@@ -143,14 +143,13 @@ final class VaultKeyService implements KeyEncryptionService {
     private HttpResponse<byte[]> checkStatus(
             String operation, HttpResponse<byte[]> response, KeyServiceException.Kind onBadRequest)
             throws KeyServiceException {
-        KeyServiceException.Kind kind =
-                switch (response.statusCode()) {
-                    case 200 -> null;
-                    case 400 -> onBadRequest;
-                    case 401, 403, 404, 405 -> REFUSED;
-                    case 412, 429, 472, 473 -> UNAVAILABLE;
-                    default -> response.statusCode() >= 500 ? UNAVAILABLE : INVALID_ANSWER;
-                };
+        KeyServiceException.Kind kind = switch (response.statusCode()) {
+            case 200 -> null;
+            case 400 -> onBadRequest;
+            case 401, 403, 404, 405 -> REFUSED;
+            case 412, 429, 472, 473 -> UNAVAILABLE;
+            default -> response.statusCode() >= 500 ? UNAVAILABLE : INVALID_ANSWER;
+        };
         if (kind == null) {
             return response;
         }

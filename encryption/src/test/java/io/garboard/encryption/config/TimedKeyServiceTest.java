@@ -63,8 +63,9 @@ final class TimedKeyServiceTest {
             for (Callable<?> call : calls) {
                 assertThatThrownBy(call::call)
                         .hasMessageContainingAll("key service 'hsm'", "timed out after 20 ms")
-                        .isInstanceOfSatisfying(KeyServiceException.class, e -> assertThat(e.kind())
-                                .isEqualTo(KeyServiceException.Kind.UNAVAILABLE));
+                        .isInstanceOfSatisfying(
+                                KeyServiceException.class,
+                                e -> assertThat(e.kind()).isEqualTo(KeyServiceException.Kind.UNAVAILABLE));
             }
         }
     }

@@ -32,8 +32,9 @@ class MemberEncryptionTest {
         try (SteppedMember member = withoutTheOldKek(List.of(SteppedMember.PREFIX))) {
             member.settle();
             assertThatThrownBy(() -> member.forHashes.plain(member.row))
-                    .isInstanceOfSatisfying(UnreadableRowException.class, e -> assertThat(e.error())
-                            .isEqualTo(EtcdError.KEYS_UNAVAILABLE));
+                    .isInstanceOfSatisfying(
+                            UnreadableRowException.class,
+                            e -> assertThat(e.error()).isEqualTo(EtcdError.KEYS_UNAVAILABLE));
         }
     }
 
@@ -68,8 +69,9 @@ class MemberEncryptionTest {
             assertThat(member.state().getKeyring()).isEmpty();
             assertThat(member.forHashes.plain(member.row)).isEqualTo(SteppedMember.plainRow());
             assertThatThrownBy(() -> member.forHashes.plain(read))
-                    .isInstanceOfSatisfying(UnreadableRowException.class, e -> assertThat(e.error())
-                            .isEqualTo(EtcdError.KEYS_UNAVAILABLE));
+                    .isInstanceOfSatisfying(
+                            UnreadableRowException.class,
+                            e -> assertThat(e.error()).isEqualTo(EtcdError.KEYS_UNAVAILABLE));
         }
     }
 }

@@ -112,9 +112,11 @@ class PeerEncryptionPollTest {
                                 other("m2", configured("/t/", "/s/")),
                                 other("m3", configured("/s/")),
                                 other("m4", answer -> {}),
-                                other("m5", answer -> configured("/s/", "/t/")
-                                        .andThen(more -> more.setPassKubernetes(true))
-                                        .accept(answer)),
+                                other(
+                                        "m5",
+                                        answer -> configured("/s/", "/t/")
+                                                .andThen(more -> more.setPassKubernetes(true))
+                                                .accept(answer)),
                                 silent("m6"))))
                 .containsExactly("m3", "m4", "m5");
     }

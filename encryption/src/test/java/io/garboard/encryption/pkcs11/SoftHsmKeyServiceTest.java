@@ -136,8 +136,9 @@ final class SoftHsmKeyServiceTest extends KeyEncryptionServiceTck {
             assertThat(service.check().currentKeyId()).isEqualTo(wrapped.keyId());
             assertThatThrownBy(() -> service.unwrap(wrapped, CONTEXT))
                     .hasMessageContainingAll("payments", "a token of its own")
-                    .isInstanceOfSatisfying(KeyServiceException.class, e -> assertThat(e.kind())
-                            .isEqualTo(KeyServiceException.Kind.UNAVAILABLE));
+                    .isInstanceOfSatisfying(
+                            KeyServiceException.class,
+                            e -> assertThat(e.kind()).isEqualTo(KeyServiceException.Kind.UNAVAILABLE));
         } finally {
             for (Path file : objectFiles()) {
                 if (!before.contains(file)) {

@@ -161,8 +161,9 @@ final class VaultResponsesTest {
                 .hasMessageContaining("Set caFile");
         assertThat(vault.requests()).isEmpty();
         Path empty = Files.writeString(directory.resolve("empty.pem"), "");
-        assertThat(assertFails(Kind.REFUSED, () -> open(Map.of("caFile", empty.toString()))
-                        .check()))
+        assertThat(assertFails(
+                        Kind.REFUSED,
+                        () -> open(Map.of("caFile", empty.toString())).check()))
                 .hasMessageContaining("no certificate");
     }
 

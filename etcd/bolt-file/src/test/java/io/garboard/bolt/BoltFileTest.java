@@ -125,8 +125,9 @@ class BoltFileTest {
         SplittableRandom random = new SplittableRandom(firstSeed);
         Map<String, Map<String, String>> content = draw(new SplittableRandom(3));
         // Small enough to be damaged often.
-        content.values().forEach(rows -> rows.keySet()
-                .retainAll(rows.keySet().stream().limit(300).toList()));
+        content.values()
+                .forEach(rows -> rows.keySet()
+                        .retainAll(rows.keySet().stream().limit(300).toList()));
         Path path = write(content);
         byte[] whole = Files.readAllBytes(path);
         int found = 0;

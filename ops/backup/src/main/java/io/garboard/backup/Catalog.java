@@ -53,10 +53,12 @@ public record Catalog(List<BackupFile> files, List<Proof> proofs, List<TimelineL
 
     /** Lists the individual files of each {@linkplain Outline span} within which another timeline branches off. */
     private Catalog expandForks(BackupStore store) throws IOException {
-        return expand(store, span -> links.stream()
-                .anyMatch(link -> link.parent().equals(span.timeline())
-                        && span.afterIndex() < link.index()
-                        && link.index() < span.index()));
+        return expand(
+                store,
+                span -> links.stream()
+                        .anyMatch(link -> link.parent().equals(span.timeline())
+                                && span.afterIndex() < link.index()
+                                && link.index() < span.index()));
     }
 
     /**

@@ -65,8 +65,9 @@ public record RestoreRecord(long revision, String id) {
         }
         Catalog catalog = Catalog.outline(store);
         // The data is not superseded if a current lineage continues it, or if it has no timeline, as after a restore.
-        boolean isCurrent = catalog.heads().stream().anyMatch(head -> timelines.stream()
-                .anyMatch(own -> catalog.continued(head.timeline()).includes(own.getId())));
+        boolean isCurrent = catalog.heads().stream()
+                .anyMatch(head -> timelines.stream()
+                        .anyMatch(own -> catalog.continued(head.timeline()).includes(own.getId())));
         return records.stream()
                 .filter(record -> !isCurrent && record.isBackedUp(catalog))
                 .max(Comparator.comparingLong(RestoreRecord::revision));

@@ -62,9 +62,10 @@ public record StoredLineage(String timeline, List<BackupFile> files, List<Proof>
      * An earlier proof is valid because a change of keys triggers a new self-test.
      */
     Optional<Proof> keyringOf(BackupFile full) {
-        return proofOf(full).or(() -> proofs.stream()
-                .filter(proof -> full.isFull() && proof.index() <= full.index())
-                .reduce((first, second) -> second));
+        return proofOf(full)
+                .or(() -> proofs.stream()
+                        .filter(proof -> full.isFull() && proof.index() <= full.index())
+                        .reduce((first, second) -> second));
     }
 
     /** Returns the latest passed self-test whose backup files are all still in the store. */

@@ -81,8 +81,11 @@ final class TestSchedule {
 
     private void load(Timeline timeline, Instant now) throws IOException, InterruptedException {
         StoredLineage lineage = RecentBackups.list(
-                        store, member.ownTimelines(), config.fullEvery(), now, (recent, full) -> recent.proofOf(full)
-                                .isPresent())
+                        store,
+                        member.ownTimelines(),
+                        config.fullEvery(),
+                        now,
+                        (recent, full) -> recent.proofOf(full).isPresent())
                 .lineage(timeline.id())
                 // Ignore proofs that are dated in the future, which would postpone the next test and its alert.
                 .provenBy(now);

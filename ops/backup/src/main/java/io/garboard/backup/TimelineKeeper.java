@@ -278,8 +278,9 @@ final class TimelineKeeper {
      */
     private void noticeLiveRival(Catalog catalog, String own, List<String> rivals) {
         Map<String, BackupFile> before = rivalEnds;
-        rivalEnds = rivals.stream().collect(Collectors.toMap(rival -> rival, rival -> catalog.lineage(rival)
-                .last()));
+        rivalEnds = rivals.stream()
+                .collect(Collectors.toMap(
+                        rival -> rival, rival -> catalog.lineage(rival).last()));
         Ancestry ancestry = catalog.ancestry(own);
         liveRival = rivals.stream()
                 .filter(rival -> before.containsKey(rival)

@@ -275,8 +275,8 @@ class OutageTest implements TestRestore.Restorer {
     @Override
     public Optional<TestRestore.Restored> restore(RestorePlan plan, long compactRevision) throws IOException {
         try {
-            return Optional.of(
-                    new ChainReader(open(), directory).test(plan, new InMemoryStorage(), compactRevision, state -> {
+            return Optional.of(new ChainReader(open(), directory)
+                    .test(plan, new InMemoryStorage(), compactRevision, state -> {
                         StateDecryption decryption = decryption(state);
                         return row -> {
                             try {

@@ -29,9 +29,10 @@ public final class EndedBackupsCheck implements Check {
     /** Whether each of the members says that it has no backup store. */
     static boolean areOff(Collection<MemberReport> members) {
         return !members.isEmpty()
-                && members.stream().allMatch(report -> PeerCheck.health(report).getSettingsList().stream()
-                        .anyMatch(setting -> setting.getName().equals(STORE_SETTING)
-                                && setting.getText().equals(NO_STORE)));
+                && members.stream()
+                        .allMatch(report -> PeerCheck.health(report).getSettingsList().stream()
+                                .anyMatch(setting -> setting.getName().equals(STORE_SETTING)
+                                        && setting.getText().equals(NO_STORE)));
     }
 
     @Override

@@ -112,12 +112,11 @@ public final class MemberCheck implements Check {
     }
 
     static Problem of(WriteRefusal refusal, long suggestedMemoryBytes) {
-        String limit =
-                switch (refusal.cause()) {
-                    case QUOTA -> "--quota-backend-bytes";
-                    case PREFIX_QUOTA -> "--prefix-quota";
-                    case MEMORY -> "the memory limit to " + (suggestedMemoryBytes >> 20) + "Mi";
-                };
+        String limit = switch (refusal.cause()) {
+            case QUOTA -> "--quota-backend-bytes";
+            case PREFIX_QUOTA -> "--prefix-quota";
+            case MEMORY -> "the memory limit to " + (suggestedMemoryBytes >> 20) + "Mi";
+        };
         return ProblemCode.WRITES_REFUSED
                 .of("The " + refusal.text())
                 .about(refusal.text())

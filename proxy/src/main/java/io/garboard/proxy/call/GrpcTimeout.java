@@ -21,18 +21,16 @@ public final class GrpcTimeout {
             throw new IllegalArgumentException("transport: timeout string is too long: \"" + header + "\"");
         }
         int last = header.length() - 1;
-        long unitNanos =
-                switch (header.charAt(last)) {
-                    case 'H' -> 3_600_000_000_000L;
-                    case 'M' -> 60_000_000_000L;
-                    case 'S' -> 1_000_000_000L;
-                    case 'm' -> 1_000_000L;
-                    case 'u' -> 1_000L;
-                    case 'n' -> 1L;
-                    default ->
-                        throw new IllegalArgumentException(
-                                "transport: timeout unit is not recognized: \"" + header + "\"");
-                };
+        long unitNanos = switch (header.charAt(last)) {
+            case 'H' -> 3_600_000_000_000L;
+            case 'M' -> 60_000_000_000L;
+            case 'S' -> 1_000_000_000L;
+            case 'm' -> 1_000_000L;
+            case 'u' -> 1_000L;
+            case 'n' -> 1L;
+            default ->
+                throw new IllegalArgumentException("transport: timeout unit is not recognized: \"" + header + "\"");
+        };
         return saturatedProduct(number(header.substring(0, last)), unitNanos);
     }
 

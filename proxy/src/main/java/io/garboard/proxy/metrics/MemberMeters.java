@@ -63,8 +63,10 @@ public final class MemberMeters {
                 .register(registry);
         bindIdentity(member, versions);
         for (String reason : metrics.leadershipMoves().keySet()) {
-            FunctionCounter.builder("garboard_leadership_moves_total", metrics, m -> m.leadershipMoves()
-                            .getOrDefault(reason, 0L))
+            FunctionCounter.builder(
+                            "garboard_leadership_moves_total",
+                            metrics,
+                            m -> m.leadershipMoves().getOrDefault(reason, 0L))
                     .tag("reason", reason)
                     .description("Times this member gave up or took the leadership.")
                     .register(registry);
@@ -80,8 +82,10 @@ public final class MemberMeters {
     public void refresh() {
         List<MultiGauge.Row<?>> rows = new ArrayList<>();
         for (String reason : metrics.learnerPromotionsFailed().keySet()) {
-            rows.add(MultiGauge.Row.of(Tags.of("Reason", reason), metrics, m -> m.learnerPromotionsFailed()
-                    .getOrDefault(reason, 0L)));
+            rows.add(MultiGauge.Row.of(
+                    Tags.of("Reason", reason),
+                    metrics,
+                    m -> m.learnerPromotionsFailed().getOrDefault(reason, 0L)));
         }
         failedPromotions.register(rows);
         List<MultiGauge.Row<?>> peers = new ArrayList<>();

@@ -79,10 +79,12 @@ final class AddressNames {
     }
 
     private static boolean matches(List<String> names, List<String> patterns) {
-        return names.stream().map(AddressNames::normalize).anyMatch(name -> patterns.stream()
+        return names.stream()
                 .map(AddressNames::normalize)
-                .anyMatch(pattern ->
-                        pattern.startsWith("*.") ? name.endsWith(pattern.substring(1)) : name.equals(pattern)));
+                .anyMatch(name -> patterns.stream()
+                        .map(AddressNames::normalize)
+                        .anyMatch(pattern ->
+                                pattern.startsWith("*.") ? name.endsWith(pattern.substring(1)) : name.equals(pattern)));
     }
 
     private static String normalize(String name) {

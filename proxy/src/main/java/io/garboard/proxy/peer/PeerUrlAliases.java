@@ -37,7 +37,9 @@ public final class PeerUrlAliases {
     }
 
     private static boolean overlap(List<PeerEndpoint> some, List<PeerEndpoint> others) {
-        return some.stream().anyMatch(one -> others.stream()
-                .anyMatch(other -> one.isTls() == other.isTls() && one.address().equals(other.address())));
+        return some.stream()
+                .anyMatch(one -> others.stream()
+                        .anyMatch(other ->
+                                one.isTls() == other.isTls() && one.address().equals(other.address())));
     }
 }

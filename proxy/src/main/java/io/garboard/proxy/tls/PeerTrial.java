@@ -86,9 +86,12 @@ final class PeerTrial {
         X509Certificate leaf = chain.get(0);
         test(what, "usage and dates", () -> CertificateChains.verify(chain, List.of(leaf), usage, now));
         test(what, "allowed names", () -> allowed.check(leaf));
-        test(what, "issuer and CRL", () -> new CertificateTrust(
-                        server::authorities, server::revokedSerials, AllowedNames.ANY, () -> now, null)
-                .check(chain.toArray(X509Certificate[]::new), usage));
+        test(
+                what,
+                "issuer and CRL",
+                () -> new CertificateTrust(
+                                server::authorities, server::revokedSerials, AllowedNames.ANY, () -> now, null)
+                        .check(chain.toArray(X509Certificate[]::new), usage));
     }
 
     private void test(String what, String name, Test test) {

@@ -57,8 +57,8 @@ final class StreamErrorsTest {
     }
 
     private static <S> S failing(Class<S> service) {
-        return service.cast(
-                Proxy.newProxyInstance(service.getClassLoader(), new Class<?>[] {service}, (self, method, args) -> {
+        return service.cast(Proxy.newProxyInstance(
+                service.getClassLoader(), new Class<?>[] {service}, (self, method, args) -> {
                     ((ResponseCallback<?>) args[args.length - 1]).fail(EtcdError.VALUE_UNREADABLE, "the reason");
                     return null;
                 }));

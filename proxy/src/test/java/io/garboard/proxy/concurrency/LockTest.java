@@ -52,8 +52,9 @@ final class LockTest {
     void aCallerWithoutALeaseGetsOneOfAMinute() {
         TestCall<LockResponse> call = lock(0);
         assertThat(call.response().getKey().toStringUtf8()).isEqualTo("name/1000");
-        assertThat(member.grants).singleElement().satisfies(grant -> assertThat(grant.getTTL())
-                .isEqualTo(60));
+        assertThat(member.grants)
+                .singleElement()
+                .satisfies(grant -> assertThat(grant.getTTL()).isEqualTo(60));
     }
 
     @Test

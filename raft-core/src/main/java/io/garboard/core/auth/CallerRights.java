@@ -61,14 +61,13 @@ public record CallerRights(AuthState state, AuthInfo caller, Lessor leases) {
 
     private @Nullable EtcdError operations(List<RequestOp> operations) {
         for (RequestOp operation : operations) {
-            EtcdError error =
-                    switch (operation.getRequestCase()) {
-                        case REQUEST_RANGE -> range(operation.getRequestRange());
-                        case REQUEST_PUT -> put(operation.getRequestPut());
-                        case REQUEST_DELETE_RANGE -> deleteRange(operation.getRequestDeleteRange());
-                        case REQUEST_TXN -> txn(operation.getRequestTxn());
-                        case REQUEST_NOT_SET -> null;
-                    };
+            EtcdError error = switch (operation.getRequestCase()) {
+                case REQUEST_RANGE -> range(operation.getRequestRange());
+                case REQUEST_PUT -> put(operation.getRequestPut());
+                case REQUEST_DELETE_RANGE -> deleteRange(operation.getRequestDeleteRange());
+                case REQUEST_TXN -> txn(operation.getRequestTxn());
+                case REQUEST_NOT_SET -> null;
+            };
             if (error != null) {
                 return error;
             }

@@ -229,9 +229,11 @@ final class PeerRequestHandler implements PeerHandler {
                         .timeToLive(
                                 RequestContext.INTERNAL,
                                 request.getLeaseTimeToLive(),
-                                to(callback, found -> PeerResponse.newBuilder()
-                                        .setLeaseTimeToLive(found)
-                                        .build()));
+                                to(
+                                        callback,
+                                        found -> PeerResponse.newBuilder()
+                                                .setLeaseTimeToLive(found)
+                                                .build()));
             case HASH_KV -> hash(request.getHashKv(), to(callback, this::hash));
             case MEMBER_PROMOTE ->
                 services.cluster()
@@ -247,9 +249,11 @@ final class PeerRequestHandler implements PeerHandler {
                         .status(
                                 RequestContext.INTERNAL,
                                 StatusRequest.getDefaultInstance(),
-                                to(callback, status -> PeerResponse.newBuilder()
-                                        .setStatus(status)
-                                        .build()));
+                                to(
+                                        callback,
+                                        status -> PeerResponse.newBuilder()
+                                                .setStatus(status)
+                                                .build()));
             case REACH -> services.links().respond(fromMemberId, request.getReach(), callback);
             case SAVE_CHANGES ->
                 services.compactions()
@@ -264,9 +268,11 @@ final class PeerRequestHandler implements PeerHandler {
     }
 
     private void renew(long leaseId, PeerCallback callback) {
-        ResponseCallback<Long> outcome = to(callback, ttlSeconds -> PeerResponse.newBuilder()
-                .setLeaseRenew(LeaseRenewResponse.newBuilder().setTtlSeconds(ttlSeconds))
-                .build());
+        ResponseCallback<Long> outcome = to(
+                callback,
+                ttlSeconds -> PeerResponse.newBuilder()
+                        .setLeaseRenew(LeaseRenewResponse.newBuilder().setTtlSeconds(ttlSeconds))
+                        .build());
         if (node.leadership().isLeader()) {
             services.lease().renew(leaseId, outcome, () -> outcome.fail(EtcdError.NOT_LEADER));
         } else {
@@ -275,9 +281,11 @@ final class PeerRequestHandler implements PeerHandler {
     }
 
     private void renewAll(List<Long> leaseIds, PeerCallback callback) {
-        ResponseCallback<List<Long>> outcome = to(callback, ttlSeconds -> PeerResponse.newBuilder()
-                .setLeaseRenew(LeaseRenewResponse.newBuilder().addAllBatchTtlSeconds(ttlSeconds))
-                .build());
+        ResponseCallback<List<Long>> outcome = to(
+                callback,
+                ttlSeconds -> PeerResponse.newBuilder()
+                        .setLeaseRenew(LeaseRenewResponse.newBuilder().addAllBatchTtlSeconds(ttlSeconds))
+                        .build());
         services.lease().renewAll(leaseIds, outcome, () -> outcome.fail(EtcdError.NOT_LEADER));
     }
 

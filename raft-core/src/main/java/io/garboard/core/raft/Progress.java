@@ -218,12 +218,11 @@ final class Progress {
             probeAfterSnapshot(logStart);
             return true;
         }
-        boolean stale =
-                switch (state) {
-                    case PROBE -> rejectedIndex != next - 1;
-                    case REPLICATE -> rejectedIndex <= match;
-                    case SNAPSHOT -> true;
-                };
+        boolean stale = switch (state) {
+            case PROBE -> rejectedIndex != next - 1;
+            case REPLICATE -> rejectedIndex <= match;
+            case SNAPSHOT -> true;
+        };
         if (stale) {
             return false;
         }

@@ -186,16 +186,14 @@ final class EtcdWalTail implements EtcdWal.EntryConsumer {
             return false;
         }
         KeyValue row = found == null ? KeyValue.getDefaultInstance() : found;
-        int order =
-                switch (compare.getTarget()) {
-                    case VALUE ->
-                        ByteString.unsignedLexicographicalComparator().compare(row.getValue(), compare.getValue());
-                    case VERSION -> Long.compare(row.getVersion(), compare.getVersion());
-                    case CREATE -> Long.compare(row.getCreateRevision(), compare.getCreateRevision());
-                    case MOD -> Long.compare(row.getModRevision(), compare.getModRevision());
-                    case LEASE -> Long.compare(row.getLease(), compare.getLease());
-                    case UNRECOGNIZED -> 0;
-                };
+        int order = switch (compare.getTarget()) {
+            case VALUE -> ByteString.unsignedLexicographicalComparator().compare(row.getValue(), compare.getValue());
+            case VERSION -> Long.compare(row.getVersion(), compare.getVersion());
+            case CREATE -> Long.compare(row.getCreateRevision(), compare.getCreateRevision());
+            case MOD -> Long.compare(row.getModRevision(), compare.getModRevision());
+            case LEASE -> Long.compare(row.getLease(), compare.getLease());
+            case UNRECOGNIZED -> 0;
+        };
         return switch (compare.getResult()) {
             case EQUAL -> order == 0;
             case NOT_EQUAL -> order != 0;

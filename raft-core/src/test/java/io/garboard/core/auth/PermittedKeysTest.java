@@ -60,9 +60,10 @@ class PermittedKeysTest {
                 || permissions.stream()
                         .anyMatch(permission -> permission.getRangeEnd().equals(ALL_FROM_KEY));
         return endless
-                && edges.stream().allMatch(edge -> permissions.stream()
-                        .map(permission -> KeyRange.of(permission.getKey(), permission.getRangeEnd()))
-                        .anyMatch(permission -> permission.contains(edge)));
+                && edges.stream()
+                        .allMatch(edge -> permissions.stream()
+                                .map(permission -> KeyRange.of(permission.getKey(), permission.getRangeEnd()))
+                                .anyMatch(permission -> permission.contains(edge)));
     }
 
     private static ByteString key(SplittableRandom random) {

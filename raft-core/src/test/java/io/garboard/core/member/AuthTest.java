@@ -178,14 +178,16 @@ class AuthTest {
             for (TestMember member : cluster.members) {
                 RequestContext alice = arriving(token);
                 RaftMember other = member.get();
-                Consumer<ResponseCallback<RangeResponse>> read =
-                        callback -> other.auth().awaitToken(alice, () -> other.kv()
-                                .range(
-                                        alice,
-                                        range(OWN, ByteString.EMPTY).toBuilder()
-                                                .setSerializable(true)
-                                                .build(),
-                                        callback));
+                Consumer<ResponseCallback<RangeResponse>> read = callback -> other.auth()
+                        .awaitToken(
+                                alice,
+                                () -> other.kv()
+                                        .range(
+                                                alice,
+                                                range(OWN, ByteString.EMPTY).toBuilder()
+                                                        .setSerializable(true)
+                                                        .build(),
+                                                callback));
                 assertThat(Response.refusalOf(read)).isEmpty();
             }
         }

@@ -69,8 +69,10 @@ class ClusterTest {
     @Test
     void theMembersIntroduceThemselvesAndAgreeOnAVersion() {
         for (TestMember member : cluster.members) {
-            Eventually.holds("names on " + member.name, () -> member.members().stream()
-                    .allMatch(listed -> listed.getName().startsWith("m") && listed.getClientURLsCount() == 1));
+            Eventually.holds(
+                    "names on " + member.name,
+                    () -> member.members().stream()
+                            .allMatch(listed -> listed.getName().startsWith("m") && listed.getClientURLsCount() == 1));
             Eventually.holds(
                     "version on " + member.name,
                     () -> member.get().clusterVersion().equals(EtcdVersion.CLUSTER));
@@ -180,8 +182,9 @@ class ClusterTest {
             TestMember leader = cluster.leader();
             return moveLeader(cluster.follower(), leader.id).equals(Optional.of(EtcdError.NOT_LEADER));
         });
-        Eventually.holds("nobody takes it who does not exist", () -> moveLeader(cluster.leader(), 4711)
-                .equals(Optional.of(EtcdError.BAD_LEADER_TRANSFEREE)));
+        Eventually.holds(
+                "nobody takes it who does not exist",
+                () -> moveLeader(cluster.leader(), 4711).equals(Optional.of(EtcdError.BAD_LEADER_TRANSFEREE)));
         Eventually.holds("it is handed over", () -> {
             TestMember leader = cluster.leader();
             TestMember next = cluster.member(leader == cluster.member(1) ? 2 : 1);

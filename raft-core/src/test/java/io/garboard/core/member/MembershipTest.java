@@ -246,8 +246,10 @@ class MembershipTest {
     void theStrictCheckProtectsTheQuorum() throws Exception {
         try (TestCluster cluster = TestCluster.of(3, directory, settings -> settings.withRules(true, 1))) {
             TestMember leader = cluster.leader();
-            Eventually.holds("all are started", () -> leader.members().stream()
-                    .noneMatch(member -> member.getName().isEmpty()));
+            Eventually.holds(
+                    "all are started",
+                    () -> leader.members().stream()
+                            .noneMatch(member -> member.getName().isEmpty()));
             TestMember cut = cluster.follower();
             cluster.links.isolate(cut.id);
             assertThat(addFails(leader, TestMember.peerUrl("m4"), false)).isEqualTo(EtcdError.UNHEALTHY);

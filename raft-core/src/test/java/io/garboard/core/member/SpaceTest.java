@@ -62,8 +62,10 @@ class SpaceTest {
             member.catchUpEntries = 5;
         });
         TestMember member = size == 1 ? cluster.leader() : cluster.follower();
-        Eventually.holds("the command format is agreed", () -> cluster.members.stream()
-                .allMatch(each -> each.get().clusterVersion().equals(EtcdVersion.CLUSTER)));
+        Eventually.holds(
+                "the command format is agreed",
+                () -> cluster.members.stream()
+                        .allMatch(each -> each.get().clusterVersion().equals(EtcdVersion.CLUSTER)));
         member.put(NODE_LEASE, "v");
         return member;
     }

@@ -67,8 +67,9 @@ class ClusterMembershipTest {
                 .hasMessageContaining("start the release that the other members run");
         reopened(3).agree("3.7.0", 3);
         assertThatThrownBy(() -> reopened(2))
-                .isInstanceOfSatisfying(StorageException.class, refusal -> assertThat(refusal.kind())
-                        .isEqualTo(StorageException.Kind.REFUSED))
+                .isInstanceOfSatisfying(
+                        StorageException.class,
+                        refusal -> assertThat(refusal.kind()).isEqualTo(StorageException.Kind.REFUSED))
                 .hasMessageContaining("command format 3, but this release supports formats up to 2");
     }
 }

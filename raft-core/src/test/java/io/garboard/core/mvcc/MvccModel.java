@@ -266,15 +266,14 @@ final class MvccModel {
     }
 
     private static boolean holds(Compare compare, KeyValue row) {
-        int order =
-                switch (compare.getTarget()) {
-                    case VERSION -> Long.compare(row.getVersion(), compare.getVersion());
-                    case CREATE -> Long.compare(row.getCreateRevision(), compare.getCreateRevision());
-                    case MOD -> Long.compare(row.getModRevision(), compare.getModRevision());
-                    case LEASE -> Long.compare(row.getLease(), compare.getLease());
-                    case VALUE -> KEYS.compare(row.getValue(), compare.getValue());
-                    case UNRECOGNIZED -> throw new IllegalArgumentException();
-                };
+        int order = switch (compare.getTarget()) {
+            case VERSION -> Long.compare(row.getVersion(), compare.getVersion());
+            case CREATE -> Long.compare(row.getCreateRevision(), compare.getCreateRevision());
+            case MOD -> Long.compare(row.getModRevision(), compare.getModRevision());
+            case LEASE -> Long.compare(row.getLease(), compare.getLease());
+            case VALUE -> KEYS.compare(row.getValue(), compare.getValue());
+            case UNRECOGNIZED -> throw new IllegalArgumentException();
+        };
         return switch (compare.getResult()) {
             case EQUAL -> order == 0;
             case NOT_EQUAL -> order != 0;

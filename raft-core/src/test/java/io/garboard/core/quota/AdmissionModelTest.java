@@ -129,12 +129,11 @@ class AdmissionModelTest {
 
     private static void othersWork(ModelStore store, Shape shape, SplittableRandom random) {
         String tenant = shape == Shape.CONTROL_PLANE || random.nextBoolean() ? "/b" : "/a";
-        String key =
-                switch (random.nextInt(3)) {
-                    case 0 -> "/a/" + VITAL.get(random.nextInt(VITAL.size()));
-                    case 1 -> tenant + "/pods/shop/" + random.nextInt(1_000);
-                    default -> tenant + "/secrets/production/" + random.nextInt(10);
-                };
+        String key = switch (random.nextInt(3)) {
+            case 0 -> "/a/" + VITAL.get(random.nextInt(VITAL.size()));
+            case 1 -> tenant + "/pods/shop/" + random.nextInt(1_000);
+            default -> tenant + "/secrets/production/" + random.nextInt(10);
+        };
         assertThat(store.put(key, PLAIN)).as("%s beside %s", key, shape).isTrue();
     }
 

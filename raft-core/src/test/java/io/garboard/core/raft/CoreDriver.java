@@ -58,10 +58,11 @@ final class CoreDriver {
 
     void use(CoreWitness store) {
         witness = store;
-        core.witness().enable(change -> membership.voters().stream()
-                .filter(voter -> !decode(change.data()).isVoter(voter))
-                .findAny()
-                .orElse(0L));
+        core.witness()
+                .enable(change -> membership.voters().stream()
+                        .filter(voter -> !decode(change.data()).isVoter(voter))
+                        .findAny()
+                        .orElse(0L));
     }
 
     /** Names the applied membership. */

@@ -318,8 +318,9 @@ class BufferedStorageTest {
         storage.put(Tables.LEASE, number(1), number(1));
         storage.applied(1, 1);
         storage.rotate();
-        assertThatThrownBy(storage::close).isInstanceOfSatisfying(StorageException.class, e -> assertThat(e.kind())
-                .isEqualTo(StorageException.Kind.FULL));
+        assertThatThrownBy(storage::close)
+                .isInstanceOfSatisfying(
+                        StorageException.class, e -> assertThat(e.kind()).isEqualTo(StorageException.Kind.FULL));
     }
 
     private BufferedStorage openStepped(SteppedThreads threads) throws StorageException {

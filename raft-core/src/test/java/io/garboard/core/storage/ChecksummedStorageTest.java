@@ -139,8 +139,9 @@ class ChecksummedStorageTest {
     void aBackendThatWasFilledWithoutChecksumsIsRefused() throws StorageException {
         put(backend, Tables.LEASE, "a", bytes("one"));
         assertThatThrownBy(() -> ChecksummedStorage.of(backend))
-                .isInstanceOfSatisfying(StorageException.class, e -> assertThat(ChecksummedStorage.lacksChecksums(e))
-                        .isTrue());
+                .isInstanceOfSatisfying(
+                        StorageException.class,
+                        e -> assertThat(ChecksummedStorage.lacksChecksums(e)).isTrue());
     }
 
     @Test

@@ -196,9 +196,10 @@ class WatchHubTest {
         assertThat(drain(stream)).isEmpty();
         nanos += period;
         hub.step();
-        assertThat(drain(stream)).singleElement().satisfies(response -> assertThat(
-                        response.getHeader().getRevision())
-                .isEqualTo(2));
+        assertThat(drain(stream))
+                .singleElement()
+                .satisfies(response ->
+                        assertThat(response.getHeader().getRevision()).isEqualTo(2));
     }
 
     @Test
@@ -215,8 +216,10 @@ class WatchHubTest {
         WatchStream stream = hub.open(INTERNAL, () -> {});
         stream.create(watch("a").setStartRevision(5).build());
         threads.runAll();
-        assertThat(drain(stream)).hasSize(2).last().satisfies(response -> assertThat(response.getEventsCount())
-                .isEqualTo(7));
+        assertThat(drain(stream))
+                .hasSize(2)
+                .last()
+                .satisfies(response -> assertThat(response.getEventsCount()).isEqualTo(7));
         assertThat(threads.ready()).isEmpty();
         hub.publish(List.of(put("a", "more")));
         assertThat(threads.ready()).containsExactly("watch");

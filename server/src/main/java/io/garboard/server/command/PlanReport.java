@@ -116,9 +116,10 @@ record PlanReport(Output output, Selection selection, PastState past, Alternativ
             fields.put(JsonFailure.FIELD, error);
         }
         ArrayNode choices = fields.putArray("alternatives");
-        alternatives.of(steps).forEach(choice -> choices.addObject()
-                .put("command", choice.command())
-                .put("reason", choice.reason()));
+        alternatives
+                .of(steps)
+                .forEach(choice ->
+                        choices.addObject().put("command", choice.command()).put("reason", choice.reason()));
         String head = fields.put("revision", past.revision())
                 .put("time", past.time() == null ? null : past.time().toString())
                 .put("source", past.source())

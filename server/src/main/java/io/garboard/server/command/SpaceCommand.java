@@ -178,11 +178,13 @@ final class SpaceCommand implements Callable<Integer> {
     }
 
     private void addObjects(ArrayNode rows, List<ObjectUsage> objects) {
-        objects.stream().limit(limit()).forEach(object -> rows.addObject()
-                .put("key", object.getKey().toByteArray())
-                .put("keyText", object.getKey().toStringUtf8())
-                .put("bytes", object.getBytes())
-                .put("writes", object.getWrites()));
+        objects.stream()
+                .limit(limit())
+                .forEach(object -> rows.addObject()
+                        .put("key", object.getKey().toByteArray())
+                        .put("keyText", object.getKey().toStringUtf8())
+                        .put("bytes", object.getBytes())
+                        .put("writes", object.getWrites()));
     }
 
     private long limit() {

@@ -77,8 +77,9 @@ public record StatusQuery(Transport transport, InstantSource clock) {
         // Drops unrelated responses: a sidecar's loopback URL may lead to another cluster on this machine.
         return transport.ask(urls, false).overviews.stream()
                 .filter(response -> response.getPartial()
-                        ? missing.stream().anyMatch(member -> member.getName()
-                                .equals(response.getMembers(0).getName()))
+                        ? missing.stream()
+                                .anyMatch(member -> member.getName()
+                                        .equals(response.getMembers(0).getName()))
                         : clusters.contains(response.getClusterId()))
                 .toList();
     }

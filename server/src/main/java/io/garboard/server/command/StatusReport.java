@@ -147,14 +147,15 @@ public record StatusReport(OverviewResponse overview, Map<String, String> failur
         }
         staleKit().ifPresent(reason -> json.put(KIT, reason));
         ArrayNode members = json.putArray("members");
-        overview.getMembersList().forEach(member -> members.addObject()
-                .put("name", member.getName())
-                .put("id", member.getId())
-                .put("role", role(member))
-                .put("version", member.getGarboardVersion())
-                .put("backend", member.getEngine())
-                .put("revision", member.getRevision())
-                .put("diskBytes", member.getDiskBytes()));
+        overview.getMembersList()
+                .forEach(member -> members.addObject()
+                        .put("name", member.getName())
+                        .put("id", member.getId())
+                        .put("role", role(member))
+                        .put("version", member.getGarboardVersion())
+                        .put("backend", member.getEngine())
+                        .put("revision", member.getRevision())
+                        .put("diskBytes", member.getDiskBytes()));
         ArrayNode problems = json.putArray("problems");
         for (Finding problem : overview.getFindingsList()) {
             ArrayNode reportedBy = problems.addObject()

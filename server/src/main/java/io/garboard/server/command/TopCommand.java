@@ -100,14 +100,16 @@ final class TopCommand implements Callable<Integer> {
         ObjectNode json =
                 Output.object().put("periodMillis", traffic.getPeriodMillis()).put("requests", requests(traffic));
         ArrayNode flows = json.putArray("flows");
-        traffic.getFlowsList().stream().limit(lines).forEach(flow -> flows.addObject()
-                .put("operation", flow.getOperation())
-                .put("controlPlane", flow.getControlPlane())
-                .put("resource", flow.getResource())
-                .put("namespace", flow.getNamespace())
-                .put("client", flow.getClient())
-                .put("requests", flow.getRequests())
-                .put("totalMicros", flow.getTotalMicros()));
+        traffic.getFlowsList().stream()
+                .limit(lines)
+                .forEach(flow -> flows.addObject()
+                        .put("operation", flow.getOperation())
+                        .put("controlPlane", flow.getControlPlane())
+                        .put("resource", flow.getResource())
+                        .put("namespace", flow.getNamespace())
+                        .put("client", flow.getClient())
+                        .put("requests", flow.getRequests())
+                        .put("totalMicros", flow.getTotalMicros()));
         return json;
     }
 }

@@ -206,13 +206,12 @@ public final class CoreFlags {
 
     /** Parses the auto-compaction flags. A bare number means hours or revisions, by mode; 0 disables compaction. */
     private static AutoCompaction compaction(String mode, String retention) throws ConfigException {
-        boolean byRevision =
-                switch (mode) {
-                    case "periodic" -> false;
-                    case "revision" -> true;
-                    case "" -> throw new ConfigException("undefined auto-compaction-mode");
-                    default -> throw new ConfigException("unknown auto-compaction-mode \"" + mode + "\"");
-                };
+        boolean byRevision = switch (mode) {
+            case "periodic" -> false;
+            case "revision" -> true;
+            case "" -> throw new ConfigException("undefined auto-compaction-mode");
+            default -> throw new ConfigException("unknown auto-compaction-mode \"" + mode + "\"");
+        };
         boolean bare = NUMBER.matcher(retention).matches();
         if (retention.isEmpty() || (bare && Long.parseLong(retention) == 0)) {
             return AutoCompaction.off();

@@ -46,12 +46,11 @@ final class JvmTimeSlices {
     /** Lengthens the slices on Linux. A failure only costs latency, so it is logged at the debug level. */
     static void lengthen() {
         Platform platform = Platform.getNativePlatform();
-        long setattr =
-                switch (platform.getCPU()) {
-                    case X86_64 -> 314;
-                    case AARCH64 -> 274;
-                    default -> 0;
-                };
+        long setattr = switch (platform.getCPU()) {
+            case X86_64 -> 314;
+            case AARCH64 -> 274;
+            default -> 0;
+        };
         if (platform.getOS() != Platform.OS.LINUX || setattr == 0) {
             return;
         }

@@ -44,12 +44,11 @@ public record Version(String garboard, String revision) {
 
     private static String osAndArch() {
         String arch = System.getProperty("os.arch", "");
-        String goArch =
-                switch (arch) {
-                    case "amd64", "x86_64" -> "amd64";
-                    case "aarch64" -> "arm64";
-                    default -> arch;
-                };
+        String goArch = switch (arch) {
+            case "amd64", "x86_64" -> "amd64";
+            case "aarch64" -> "arm64";
+            default -> arch;
+        };
         return System.getProperty("os.name", "").toLowerCase(Locale.ROOT) + "/" + goArch;
     }
 }

@@ -126,8 +126,9 @@ abstract class LineEncoder extends EncoderBase<ILoggingEvent> {
                 out.append('\t').append(json(pairs));
             }
             // Indent the stack trace, so that a newline in an exception's message cannot forge a log entry.
-            stackTrace(event).lines().forEach(line -> out.append("\n\t")
-                    .append(Printable.escape(line.replace("\t", "    "))));
+            stackTrace(event)
+                    .lines()
+                    .forEach(line -> out.append("\n\t").append(Printable.escape(line.replace("\t", "    "))));
         }
     }
 

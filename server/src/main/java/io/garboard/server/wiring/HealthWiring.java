@@ -167,8 +167,9 @@ final class HealthWiring implements AutoCloseable {
                 response -> member.cluster().memberList(RequestContext.INTERNAL, linearizable, response),
                 System::nanoTime));
         add(new FutureWatchCheck(
-                member.metrics(), config.core().kubernetes().andWellKnown(), response -> member.cluster()
-                        .memberList(RequestContext.INTERNAL, linearizable, response)));
+                member.metrics(),
+                config.core().kubernetes().andWellKnown(),
+                response -> member.cluster().memberList(RequestContext.INTERNAL, linearizable, response)));
         if (config.backupConfig() == null && !config.declinesBackups()) {
             add(new EndedBackupsCheck(backup::hadBackupsAtStart, peers::reports));
         }

@@ -73,20 +73,18 @@ class YamlSpellingsTest {
 
     private void checkFlag(Flag flag, String template) throws Exception {
         Reader reader = file -> value(ConfigFile.readPart(file, new ArrayList<>()), flag);
-        List<Object> read =
-                switch (flag.type()) {
-                    case BOOL -> List.of(same(reader, template, TRUE), same(reader, template, FALSE));
-                    case INT, UINT, UINT32, REVISION -> List.of(same(reader, template, INTEGER));
-                    case DURATION ->
-                        List.of(
-                                same(reader, template, LONG_TIME),
-                                same(reader, template, List.of("1.5s", "1500000000", "1_500_000_000", "1.5e+09")));
-                    case STRING -> List.of(same(reader, template, TEXT));
-                    case STRINGS, REPEATED -> List.of(same(reader, template, List.of("[a, b]", "'a,b'")));
-                    case URLS ->
-                        List.of(same(
-                                reader, template, List.of("['http://a:1', 'http://b:1']", "'http://a:1,http://b:1'")));
-                };
+        List<Object> read = switch (flag.type()) {
+            case BOOL -> List.of(same(reader, template, TRUE), same(reader, template, FALSE));
+            case INT, UINT, UINT32, REVISION -> List.of(same(reader, template, INTEGER));
+            case DURATION ->
+                List.of(
+                        same(reader, template, LONG_TIME),
+                        same(reader, template, List.of("1.5s", "1500000000", "1_500_000_000", "1.5e+09")));
+            case STRING -> List.of(same(reader, template, TEXT));
+            case STRINGS, REPEATED -> List.of(same(reader, template, List.of("[a, b]", "'a,b'")));
+            case URLS ->
+                List.of(same(reader, template, List.of("['http://a:1', 'http://b:1']", "'http://a:1,http://b:1'")));
+        };
         assertThat(read)
                 .as(template)
                 .isEqualTo(

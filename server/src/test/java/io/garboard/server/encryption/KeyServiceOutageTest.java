@@ -53,8 +53,9 @@ class KeyServiceOutageTest {
                     .contains("there is no keyring yet", "UNAVAILABLE: nobody is at home");
 
             service.comeBack();
-            passUntil("secrets can be written", () -> Requests.put(member.member, "s", "secret")
-                    .equals("ok"));
+            passUntil(
+                    "secrets can be written",
+                    () -> Requests.put(member.member, "s", "secret").equals("ok"));
             assertThat(Requests.get(member.member, "s")).isEqualTo("secret");
             passUntil("nothing is wrong any more", () -> member.trouble().isEmpty());
         }
@@ -63,8 +64,9 @@ class KeyServiceOutageTest {
     @Test
     void down_at_a_restart() throws Exception {
         try (MemberUnderTest member = open(ScriptedKeyService.up())) {
-            passUntil("a secret is written", () -> Requests.put(member.member, "s", "secret")
-                    .equals("ok"));
+            passUntil(
+                    "a secret is written",
+                    () -> Requests.put(member.member, "s", "secret").equals("ok"));
             Requests.put(member.member, "p", "plain");
         }
         ScriptedKeyService service = ScriptedKeyService.down();
@@ -85,8 +87,9 @@ class KeyServiceOutageTest {
             assertThat(Requests.watch(member.member, "s")).contains(reason);
 
             service.comeBack();
-            passUntil("it recovers by itself", () -> Requests.get(member.member, "s")
-                    .equals("secret"));
+            passUntil(
+                    "it recovers by itself",
+                    () -> Requests.get(member.member, "s").equals("secret"));
             assertThat(Requests.watch(member.member, "s")).isEqualTo("secret");
         }
     }
@@ -97,8 +100,9 @@ class KeyServiceOutageTest {
         try (MemberUnderTest member = open(service)) {
             SimpleMeterRegistry meters = new SimpleMeterRegistry();
             new EncryptionMeters(meters).bind(member.unwrapper());
-            passUntil("a secret is written", () -> Requests.put(member.member, "s", "secret")
-                    .equals("ok"));
+            passUntil(
+                    "a secret is written",
+                    () -> Requests.put(member.member, "s", "secret").equals("ok"));
             passUntil("all is well", () -> up(meters) == 1 && member.trouble().isEmpty());
 
             service.goDown();
@@ -119,8 +123,9 @@ class KeyServiceOutageTest {
             assertThat(Requests.put(member.member, "s", "newest")).startsWith("KEYS_UNAVAILABLE");
 
             service.comeBack();
-            passUntil("it recovers by itself", () -> Requests.get(member.member, "s")
-                    .equals("newer"));
+            passUntil(
+                    "it recovers by itself",
+                    () -> Requests.get(member.member, "s").equals("newer"));
         }
     }
 

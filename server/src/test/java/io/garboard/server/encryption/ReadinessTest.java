@@ -50,15 +50,20 @@ class ReadinessTest {
                 assertThat(get(url + "/encryption?verbose")).startsWith("200 [!]encryption degraded: ");
 
                 service.comeBack();
-                passUntil("a secret is written", () -> Requests.put(member.member, "s", "secret")
-                        .equals("ok"));
-                passUntil("it tells that it is up", () -> get(url + "?verbose")
-                        .equals("200 " + OTHERS + "[+]encryption ok\nok\n"));
+                passUntil(
+                        "a secret is written",
+                        () -> Requests.put(member.member, "s", "secret").equals("ok"));
+                passUntil(
+                        "it tells that it is up",
+                        () -> get(url + "?verbose").equals("200 " + OTHERS + "[+]encryption ok\nok\n"));
 
                 service.goDown();
-                passUntil("it tells that it is down again", () -> get(url + "?verbose")
-                        .equals("200 " + OTHERS + "[!]encryption degraded: the key service is unavailable; the keys in"
-                                + " memory stay in use\nok\n"));
+                passUntil(
+                        "it tells that it is down again",
+                        () -> get(url + "?verbose")
+                                .equals("200 " + OTHERS
+                                        + "[!]encryption degraded: the key service is unavailable; the keys in"
+                                        + " memory stay in use\nok\n"));
                 assertThat(get(url + "?strict")).as("with the keys in memory").isEqualTo("200 ok\n");
             } finally {
                 proxy.stop();
@@ -101,27 +106,26 @@ class ReadinessTest {
             throws Exception {
         ScriptedKeyService service = ScriptedKeyService.up();
         try (MemberUnderTest member = MemberUnderTest.with(directory, service, 600_000, millis::get, "s")) {
-            passUntil("a secret is written", () -> Requests.put(member.member, "s", "secret")
-                    .equals("ok"));
+            passUntil(
+                    "a secret is written",
+                    () -> Requests.put(member.member, "s", "secret").equals("ok"));
         }
         service.goDown();
-        try (MemberUnderTest member =
-                switch (fault) {
-                    case "down" -> MemberUnderTest.with(directory, service, 600_000, millis::get, "s");
-                    case "another service" -> MemberUnderTest.encrypted(directory, "s");
-                    default -> MemberUnderTest.plain(directory);
-                }) {
+        try (MemberUnderTest member = switch (fault) {
+            case "down" -> MemberUnderTest.with(directory, service, 600_000, millis::get, "s");
+            case "another service" -> MemberUnderTest.encrypted(directory, "s");
+            default -> MemberUnderTest.plain(directory);
+        }) {
             ProxyServer proxy = proxy(member);
             proxy.start();
             try {
                 String url = proxy.clientUrls().get(0).toString();
                 assertThat(Requests.put(member.member, "other", "value")).isEqualTo("ok");
-                String cause =
-                        switch (fault) {
-                            case "down" -> "UNAVAILABLE: nobody is at home";
-                            case "another service" -> "WRONG_KEY";
-                            default -> "--encryption-config";
-                        };
+                String cause = switch (fault) {
+                    case "down" -> "UNAVAILABLE: nobody is at home";
+                    case "another service" -> "WRONG_KEY";
+                    default -> "--encryption-config";
+                };
                 passUntil(
                         "it names the cause", () -> get(url + "/readyz?verbose").contains(cause));
                 assertThat(get(url + "/readyz")).startsWith(fault.equals("down") ? "200" : "503");

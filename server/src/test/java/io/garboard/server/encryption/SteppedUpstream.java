@@ -75,8 +75,8 @@ final class SteppedUpstream {
 
     @SuppressWarnings("unchecked") // the response is passed on as it came
     private <T> T blocking(Class<T> type, T service, Runnable step) {
-        return type.cast(
-                Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, (self, method, arguments) -> {
+        return type.cast(Proxy.newProxyInstance(
+                type.getClassLoader(), new Class<?>[] {type}, (self, method, arguments) -> {
                     if (method.isDefault()) {
                         return InvocationHandler.invokeDefault(self, method, arguments);
                     }

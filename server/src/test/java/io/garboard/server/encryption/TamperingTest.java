@@ -57,8 +57,9 @@ class TamperingTest {
 
     @Test
     void a_flipped_bit() throws Exception {
-        tamper((own, other) -> own.substring(0, own.size() - 1)
-                .concat(ByteString.copyFrom(new byte[] {(byte) (own.byteAt(own.size() - 1) ^ 1)})));
+        tamper((own, other) -> own.substring(0, own.size() - 1).concat(ByteString.copyFrom(new byte[] {
+            (byte) (own.byteAt(own.size() - 1) ^ 1)
+        })));
 
         assertThat(read()).startsWith("VALUE_UNREADABLE").contains("failed authentication");
     }

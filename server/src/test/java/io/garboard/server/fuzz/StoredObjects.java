@@ -12,21 +12,20 @@ final class StoredObjects {
     private StoredObjects() {}
 
     static ByteString draw(Draws draws) {
-        ByteString value =
-                switch (draws.below(5)) {
-                    case 0 -> ByteString.copyFrom(draws.bytes(40));
-                    case 1 ->
-                        ByteString.copyFromUtf8(draws.of("k8s:enc:", "k8s\0", "{", "\0"))
-                                .concat(ByteString.copyFrom(draws.bytes(100)));
-                    case 2 ->
-                        ByteString.copyFromUtf8("{\"apiVersion\":\"v1\",\"kind\":\"Secret\",\"metadata\":{\"uid\":"
-                                + JsonTexts.value(draws, 0) + "},\"data\":" + JsonTexts.value(draws, 0) + "}");
-                    // CBOR's mark, and a map.
-                    case 3 ->
-                        ByteString.fromHex(draws.of("d9d9f7a3", "d9d9f7bf", "d9d9f7a2446b696e644141486d65746164617461"))
-                                .concat(ByteString.copyFrom(draws.bytes(100)));
-                    default -> protobuf(draws);
-                };
+        ByteString value = switch (draws.below(5)) {
+            case 0 -> ByteString.copyFrom(draws.bytes(40));
+            case 1 ->
+                ByteString.copyFromUtf8(draws.of("k8s:enc:", "k8s\0", "{", "\0"))
+                        .concat(ByteString.copyFrom(draws.bytes(100)));
+            case 2 ->
+                ByteString.copyFromUtf8("{\"apiVersion\":\"v1\",\"kind\":\"Secret\",\"metadata\":{\"uid\":"
+                        + JsonTexts.value(draws, 0) + "},\"data\":" + JsonTexts.value(draws, 0) + "}");
+            // CBOR's mark, and a map.
+            case 3 ->
+                ByteString.fromHex(draws.of("d9d9f7a3", "d9d9f7bf", "d9d9f7a2446b696e644141486d65746164617461"))
+                        .concat(ByteString.copyFrom(draws.bytes(100)));
+            default -> protobuf(draws);
+        };
         return draws.oneIn(4) ? ByteString.copyFrom(draws.damaged(value.toByteArray())) : value;
     }
 

@@ -337,10 +337,12 @@ class PlanTest {
         store.put("persistentvolumeclaims/shop/raced", Store.object("Thing", "new", "", ""));
 
         assertThat(write(plan))
-                .hasEntrySatisfying("persistentvolumeclaims/shop/raced", text -> assertThat(text)
-                        .startsWith("BLOCKED it was created meanwhile"))
-                .hasEntrySatisfying("persistentvolumeclaims/shop/stuck", text -> assertThat(text)
-                        .startsWith("BLOCKED its deletion began earlier"));
+                .hasEntrySatisfying(
+                        "persistentvolumeclaims/shop/raced",
+                        text -> assertThat(text).startsWith("BLOCKED it was created meanwhile"))
+                .hasEntrySatisfying(
+                        "persistentvolumeclaims/shop/stuck",
+                        text -> assertThat(text).startsWith("BLOCKED its deletion began earlier"));
     }
 
     @Test

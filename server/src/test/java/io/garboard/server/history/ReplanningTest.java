@@ -129,8 +129,10 @@ class ReplanningTest {
     }
 
     private static void assertBegin(List<String> steps, String... beginnings) {
-        assertThat(steps).zipSatisfy(List.of(beginnings), (step, beginning) -> assertThat(step)
-                .startsWith(beginning));
+        assertThat(steps)
+                .zipSatisfy(
+                        List.of(beginnings),
+                        (step, beginning) -> assertThat(step).startsWith(beginning));
     }
 
     @Test

@@ -53,8 +53,9 @@ class BuiltInBackendsTest {
                 views.add(storage.openReadView());
             }
             assertThatThrownBy(storage::openReadView)
-                    .isInstanceOfSatisfying(StorageException.class, e -> assertThat(e.kind())
-                            .isEqualTo(StorageException.Kind.TRANSIENT))
+                    .isInstanceOfSatisfying(
+                            StorageException.class,
+                            e -> assertThat(e.kind()).isEqualTo(StorageException.Kind.TRANSIENT))
                     .hasMessageContaining("max-readers");
             views.remove(0).close();
             views.add(storage.openReadView());

@@ -59,8 +59,9 @@ class EtcdCopiesExpiryTest {
     @Test
     void theyStayBesideAMemberThatWasRestoredInstead() throws Exception {
         create("member/LOCK", "etcd-before-import/snap/db");
-        assertThat(run(true, true)).singleElement().matches(problem -> problem.text()
-                .contains("Secrets in clear"));
+        assertThat(run(true, true))
+                .singleElement()
+                .matches(problem -> problem.text().contains("Secrets in clear"));
         assertThat(root.resolve("etcd-before-import/snap/db")).exists();
     }
 

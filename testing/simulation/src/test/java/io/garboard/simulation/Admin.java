@@ -164,9 +164,16 @@ record Admin(OperatorSimulation simulation) {
             List<Setup> rest = simulation.except(leaving);
             if (simulation.kind == Setup.Kind.SELF_MANAGED) {
                 setups.forEach(setup -> setup.setList(Setup.list(rest)));
-                simulation.await("the member leaves", () -> rest.stream()
-                        .allMatch(setup -> setup.serves()
-                                && setup.life().member.membership().members().size() == rest.size()));
+                simulation.await(
+                        "the member leaves",
+                        () -> rest.stream()
+                                .allMatch(setup -> setup.serves()
+                                        && setup.life()
+                                                        .member
+                                                        .membership()
+                                                        .members()
+                                                        .size()
+                                                == rest.size()));
             } else {
                 remove(idOf(leaving, rest.get(0)), rest.get(0));
             }

@@ -87,9 +87,11 @@ final class CacheClient {
     /** Resumes its watch at this member, or asks it for a list. */
     void connect(FlagsLife reached) {
         if (revision == 0) {
-            reached.run("list", () -> reached.member
-                    .kv()
-                    .range(INTERNAL, ALL, ResponseCallback.ignore().<RangeResponse>then(this::listed)));
+            reached.run(
+                    "list",
+                    () -> reached.member
+                            .kv()
+                            .range(INTERNAL, ALL, ResponseCallback.ignore().<RangeResponse>then(this::listed)));
             return;
         }
         life = reached;

@@ -147,9 +147,10 @@ final class FlagsLife extends ManagedLife implements StoreBackups.Host {
                     machine.random::nextLong,
                     () -> reconciler() == null || reconciler().mayBackUp());
             plan(SECOND, "backup", this::backUp);
-            checks.add(new BackupStoreCheck(writer.task, config.selfManaged() != null, () -> backupAges
-                    .writer()
-                    .getBackupFull()));
+            checks.add(new BackupStoreCheck(
+                    writer.task,
+                    config.selfManaged() != null,
+                    () -> backupAges.writer().getBackupFull()));
         }
         boolean outran = machine.dir.markers().keepsOutrunWal();
         checks.add(found -> new RecoveryCheck(

@@ -143,14 +143,16 @@ final class ManagedSimulation extends ManagedWorld {
                     .setKey(ByteString.copyFromUtf8(key))
                     .setValue(ByteString.copyFromUtf8(LastCopies.valueOf(key)))
                     .build();
-            life.run("put", () -> life.member
-                    .kv()
-                    .put(INTERNAL, put, ResponseCallback.ignore().then(response -> {
-                        checks.acknowledged(life, key);
-                        if (backsUp && random.nextInt(10) == 0 && !life.machine.splitOff) {
-                            store.backUp(checks.current.id, checks.current.keys);
-                        }
-                    })));
+            life.run(
+                    "put",
+                    () -> life.member
+                            .kv()
+                            .put(INTERNAL, put, ResponseCallback.ignore().then(response -> {
+                                checks.acknowledged(life, key);
+                                if (backsUp && random.nextInt(10) == 0 && !life.machine.splitOff) {
+                                    store.backUp(checks.current.id, checks.current.keys);
+                                }
+                            })));
         }
         schedule.after(random.nextLong(SECOND / 2), this::write);
     }
@@ -278,9 +280,14 @@ final class ManagedSimulation extends ManagedWorld {
                 require(attempt < 100, machine.name + " serves no read");
                 ManagedLife life = machine.life;
                 if (life != null && life.serves()) {
-                    life.run("range", () -> life.member
-                            .kv()
-                            .range(INTERNAL, all, ResponseCallback.ignore().then(responses::add)));
+                    life.run(
+                            "range",
+                            () -> life.member
+                                    .kv()
+                                    .range(
+                                            INTERNAL,
+                                            all,
+                                            ResponseCallback.ignore().then(responses::add)));
                 }
                 runFor(SECOND / 5);
             }

@@ -793,8 +793,9 @@ enum Mistake {
             bucket.down = true;
             ALL_RESTART.make(world);
             world.runFor(SECOND);
-            world.await("the cluster serves without its store", () -> world.setups.stream()
-                    .allMatch(Setup::serves));
+            world.await(
+                    "the cluster serves without its store",
+                    () -> world.setups.stream().allMatch(Setup::serves));
             bucket.down = false;
         }
     },
@@ -1024,8 +1025,11 @@ enum Mistake {
         if (world.bucket == null) {
             world.replaceBucket();
             world.setups.forEach(world.admin::restart);
-            world.await("there is a backup", () -> world.setups.stream()
-                    .anyMatch(setup -> setup.serves() && setup.life().writer.savedRevision() > 0));
+            world.await(
+                    "there is a backup",
+                    () -> world.setups.stream()
+                            .anyMatch(setup ->
+                                    setup.serves() && setup.life().writer.savedRevision() > 0));
             world.runFor(20 * SECOND);
         }
     }
@@ -1053,9 +1057,11 @@ enum Mistake {
     }
 
     private static void awaitRestored(OperatorSimulation world) {
-        world.await("the backup is restored", () -> world.setups.stream()
-                .allMatch(setup ->
-                        setup.serves() && !world.histories.of(setup.life()).equals(world.kept)));
+        world.await(
+                "the backup is restored",
+                () -> world.setups.stream()
+                        .allMatch(setup -> setup.serves()
+                                && !world.histories.of(setup.life()).equals(world.kept)));
         world.runFor(20 * SECOND);
         world.kept = world.histories.of(world.setups.get(0).life());
     }

@@ -117,13 +117,15 @@ final class Operator {
             return;
         }
         simulation.trace.add(from, "FAULT", "is asked to hand over to m" + Long.toHexString(to));
-        life.run("transfer", () -> life.node().node().transferLeadership(to, new TransferCallback() {
-            @Override
-            public void transferred() {}
+        life.run(
+                "transfer",
+                () -> life.node().node().transferLeadership(to, new TransferCallback() {
+                    @Override
+                    public void transferred() {}
 
-            @Override
-            public void fail(EtcdError error) {}
-        }));
+                    @Override
+                    public void fail(EtcdError error) {}
+                }));
     }
 
     void changeMembership() {

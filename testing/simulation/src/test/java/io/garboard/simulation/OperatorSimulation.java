@@ -445,14 +445,19 @@ final class OperatorSimulation extends ManagedWorld {
                 PutRequest put = PutRequest.newBuilder()
                         .setKey(ByteString.copyFromUtf8(key))
                         .build();
-                life.run("put", () -> life.member
-                        .kv()
-                        .put(
-                                INTERNAL,
-                                put,
-                                ResponseCallback.ignore()
-                                        .<PutResponse>then(response -> histories.acknowledged(
-                                                life, key, response.getHeader().getRevision(), sentNanos))));
+                life.run(
+                        "put",
+                        () -> life.member
+                                .kv()
+                                .put(
+                                        INTERNAL,
+                                        put,
+                                        ResponseCallback.ignore()
+                                                .<PutResponse>then(response -> histories.acknowledged(
+                                                        life,
+                                                        key,
+                                                        response.getHeader().getRevision(),
+                                                        sentNanos))));
             }
         }
         schedule.after(SECOND + random.nextLong(4 * SECOND), this::write);

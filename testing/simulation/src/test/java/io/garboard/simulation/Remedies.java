@@ -41,8 +41,9 @@ record Remedies(OperatorSimulation world, Terminal terminal) {
     }
 
     Setup highestRevision() {
-        return Collections.max(world.setups, Comparator.comparingLong(setup -> terminal.row(setup)
-                .getRevision()));
+        return Collections.max(
+                world.setups,
+                Comparator.comparingLong(setup -> terminal.row(setup).getRevision()));
     }
 
     /** Whether the machine has the data that the operator wants. */
@@ -152,8 +153,9 @@ record Remedies(OperatorSimulation world, Terminal terminal) {
     }
 
     boolean remove(String... keys) {
-        return each(setup -> Stream.of(keys).anyMatch(key -> setup.get(key) != null), setup -> Stream.of(keys)
-                .forEach(key -> setup.set(key, null)));
+        return each(
+                setup -> Stream.of(keys).anyMatch(key -> setup.get(key) != null),
+                setup -> Stream.of(keys).forEach(key -> setup.set(key, null)));
     }
 
     boolean copySettings(Setup from) {

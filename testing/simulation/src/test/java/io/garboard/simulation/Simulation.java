@@ -369,9 +369,10 @@ final class Simulation {
                 .toList();
         return voters().size() == 2
                 && logs.size() == 2
-                && logs.stream().anyMatch(damaged -> logs.stream()
-                        .allMatch(log ->
-                                log.lastIndex() < damaged.hardState().missing().index()));
+                && logs.stream()
+                        .anyMatch(damaged -> logs.stream()
+                                .allMatch(log -> log.lastIndex()
+                                        < damaged.hardState().missing().index()));
     }
 
     /** What is not as it must be in the end; nothing if all is. */

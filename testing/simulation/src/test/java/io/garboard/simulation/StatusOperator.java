@@ -53,10 +53,11 @@ final class StatusOperator {
     private boolean isPutOff(StatusReport report) {
         return world.forgetsFlag
                 && report.exitCode() == 3
-                && report.overview().getFindingsList().stream().allMatch(finding -> PrintedStep.REMOVE_FORCE_FLAG
-                        .words
-                        .matcher(finding.getAdvice())
-                        .find());
+                && report.overview().getFindingsList().stream()
+                        .allMatch(finding -> PrintedStep.REMOVE_FORCE_FLAG
+                                .words
+                                .matcher(finding.getAdvice())
+                                .find());
     }
 
     /** Returns whether anything was changed. */

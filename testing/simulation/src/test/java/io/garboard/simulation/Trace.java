@@ -72,8 +72,9 @@ final class Trace {
     /** The last lines. */
     String tail(int count) {
         StringBuilder text = new StringBuilder();
-        lines.stream().skip(Math.max(0, lines.size() - count)).forEach(line -> text.append(line)
-                .append('\n'));
+        lines.stream()
+                .skip(Math.max(0, lines.size() - count))
+                .forEach(line -> text.append(line).append('\n'));
         return text.toString();
     }
 }

@@ -34,8 +34,9 @@ record Unattended(OperatorSimulation world) {
 
     void check(Mistake mistake) {
         if (HARMLESS.contains(mistake)) {
-            world.await("the cluster comes back by itself", () -> world.setups.stream()
-                    .allMatch(setup -> setup.machine.off || takesWrites(setup)));
+            world.await(
+                    "the cluster comes back by itself",
+                    () -> world.setups.stream().allMatch(setup -> setup.machine.off || takesWrites(setup)));
         }
         for (long left = NANOS; left > 0; left -= 5 * ManagedWorld.SECOND) {
             List<Setup> serving =

@@ -67,26 +67,29 @@ final class S3Upload extends BackupStore.NewFile {
     private void sendPart() throws IOException {
         String upload = uploadId;
         if (upload == null) {
-            upload = store.call(key + " failed to start uploading", client -> client.createMultipartUpload(
-                            request -> request.bucket(store.bucket())
+            upload = store.call(
+                    key + " failed to start uploading",
+                    client -> client.createMultipartUpload(request -> request.bucket(store.bucket())
                                     .key(key)
                                     .serverSideEncryption(store.encryption().algorithm())
                                     .ssekmsKeyId(store.encryption().kmsKeyId())
                                     .checksumAlgorithm(store.isDirectoryBucket() ? ChecksumAlgorithm.CRC32 : null))
-                    .uploadId());
+                            .uploadId());
             uploadId = upload;
         }
         String id = upload;
         int number = parts.size() + 1;
-        String etag = store.call("part " + number + " of " + key + " failed to upload", client -> client.uploadPart(
-                        request -> request.bucket(store.bucket())
-                                .key(key)
-                                .uploadId(id)
-                                .partNumber(number)
-                                .contentMD5(md5())
-                                .checksumCRC32(crc32()),
-                        content())
-                .eTag());
+        String etag = store.call(
+                "part " + number + " of " + key + " failed to upload",
+                client -> client.uploadPart(
+                                request -> request.bucket(store.bucket())
+                                        .key(key)
+                                        .uploadId(id)
+                                        .partNumber(number)
+                                        .contentMD5(md5())
+                                        .checksumCRC32(crc32()),
+                                content())
+                        .eTag());
         parts.add(CompletedPart.builder()
                 .partNumber(number)
                 .eTag(etag)
@@ -154,8 +157,10 @@ final class S3Upload extends BackupStore.NewFile {
     @Override
     public void commit() throws IOException {
         if (uploadId == null) {
-            var stored = store.call(key + " failed to upload", client -> store.noOverwrite()
-                    .create(client, store.bucket(), key, condition -> put(client, condition)));
+            var stored = store.call(
+                    key + " failed to upload",
+                    client -> store.noOverwrite()
+                            .create(client, store.bucket(), key, condition -> put(client, condition)));
             if (stored != null) {
                 requireStored(stored.eTag());
             }
@@ -163,16 +168,18 @@ final class S3Upload extends BackupStore.NewFile {
         }
         sendPart();
         String id = uploadId;
-        var completed = store.call(key + " failed to finish uploading", client -> store.noOverwrite()
-                .create(
-                        client,
-                        store.bucket(),
-                        key,
-                        condition -> client.completeMultipartUpload(request -> request.bucket(store.bucket())
-                                .key(key)
-                                .uploadId(id)
-                                .ifNoneMatch(condition)
-                                .multipartUpload(all -> all.parts(parts)))));
+        var completed = store.call(
+                key + " failed to finish uploading",
+                client -> store.noOverwrite()
+                        .create(
+                                client,
+                                store.bucket(),
+                                key,
+                                condition -> client.completeMultipartUpload(request -> request.bucket(store.bucket())
+                                        .key(key)
+                                        .uploadId(id)
+                                        .ifNoneMatch(condition)
+                                        .multipartUpload(all -> all.parts(parts)))));
         if (completed != null) {
             requireStored(completed.eTag());
         }

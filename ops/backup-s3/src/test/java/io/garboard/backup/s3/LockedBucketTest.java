@@ -81,8 +81,8 @@ class LockedBucketTest extends BackupStoreTck {
             assertThat(Instant.now()).isBefore(end);
         }
         client.createBucket(request -> request.bucket(BUCKET).objectLockEnabledForBucket(true));
-        client.putObjectLockConfiguration(
-                request -> request.bucket(BUCKET).objectLockConfiguration(configuration -> configuration
+        client.putObjectLockConfiguration(request -> request.bucket(BUCKET)
+                .objectLockConfiguration(configuration -> configuration
                         .objectLockEnabled("Enabled")
                         .rule(rule -> rule.defaultRetention(retention -> retention
                                 .mode(ObjectLockRetentionMode.COMPLIANCE)

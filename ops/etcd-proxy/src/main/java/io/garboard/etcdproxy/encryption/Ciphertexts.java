@@ -36,15 +36,14 @@ final class Ciphertexts {
 
     static boolean inTxn(TxnResponse response) {
         for (ResponseOp result : response.getResponsesList()) {
-            boolean found =
-                    switch (result.getResponseCase()) {
-                        case RESPONSE_RANGE -> inRows(result.getResponseRange().getKvsList());
-                        case RESPONSE_PUT -> inRow(result.getResponsePut().getPrevKv());
-                        case RESPONSE_DELETE_RANGE ->
-                            inRows(result.getResponseDeleteRange().getPrevKvsList());
-                        case RESPONSE_TXN -> inTxn(result.getResponseTxn());
-                        case RESPONSE_NOT_SET -> false;
-                    };
+            boolean found = switch (result.getResponseCase()) {
+                case RESPONSE_RANGE -> inRows(result.getResponseRange().getKvsList());
+                case RESPONSE_PUT -> inRow(result.getResponsePut().getPrevKv());
+                case RESPONSE_DELETE_RANGE ->
+                    inRows(result.getResponseDeleteRange().getPrevKvsList());
+                case RESPONSE_TXN -> inTxn(result.getResponseTxn());
+                case RESPONSE_NOT_SET -> false;
+            };
             if (found) {
                 return true;
             }

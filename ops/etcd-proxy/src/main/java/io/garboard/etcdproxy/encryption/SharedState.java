@@ -102,9 +102,10 @@ record SharedState(
         // After a rollback, two data keys can have the same epoch number, so compare their creation times too.
         return later.id().equals(earlier.id())
                 && later.generation() >= earlier.generation()
-                && earlier.inUse().stream().allMatch(epoch -> later.epoch(epoch.number())
-                        .map(same -> same.created().equals(epoch.created()))
-                        .orElse(epoch.number() < later.activeEpoch()));
+                && earlier.inUse().stream()
+                        .allMatch(epoch -> later.epoch(epoch.number())
+                                .map(same -> same.created().equals(epoch.created()))
+                                .orElse(epoch.number() < later.activeEpoch()));
     }
 
     /** A comparison that succeeds until the stored state changes. */

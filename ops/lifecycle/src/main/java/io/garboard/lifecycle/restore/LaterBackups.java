@@ -58,15 +58,16 @@ final class LaterBackups {
     private void list(long now) {
         try {
             StoredBackups.Builder found = StoredBackups.newBuilder().setListed(true);
-            request.get(listing, waitMillis).ifPresent(head -> found.setTimeline(head.timeline())
-                    .setRevision(head.newestChain().stream()
-                            .mapToLong(BackupFile::revision)
-                            .max()
-                            .orElse(0))
-                    .setIndex(head.newestChain().stream()
-                            .mapToLong(BackupFile::index)
-                            .max()
-                            .orElse(0)));
+            request.get(listing, waitMillis)
+                    .ifPresent(head -> found.setTimeline(head.timeline())
+                            .setRevision(head.newestChain().stream()
+                                    .mapToLong(BackupFile::revision)
+                                    .max()
+                                    .orElse(0))
+                            .setIndex(head.newestChain().stream()
+                                    .mapToLong(BackupFile::index)
+                                    .max()
+                                    .orElse(0)));
             known = found.build();
             listedNanos = now;
         } catch (IOException e) {

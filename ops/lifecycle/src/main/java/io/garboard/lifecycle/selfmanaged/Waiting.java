@@ -123,8 +123,9 @@ public record Waiting(Reason reason, String cause, List<Advice> advice) {
                                         + backups.getError()));
         // A member rejects a continue-from setting that names a member outside its own list.
         if (goal.listsAll()
-                && seen.stream().anyMatch(each -> each.getWantedList().stream()
-                        .noneMatch(member -> member.getName().equals(newest.getName())))) {
+                && seen.stream()
+                        .anyMatch(each -> each.getWantedList().stream()
+                                .noneMatch(member -> member.getName().equals(newest.getName())))) {
             waiting = waiting.then(Action.SAME_LIST);
         }
         waiting = seesAll ? waiting.then(Action.BRING_BACK) : waiting.withUnreachableAdvice(peers);
@@ -175,12 +176,11 @@ public record Waiting(Reason reason, String cause, List<Advice> advice) {
 
     /** Adds the time and revision of the newest backups to the cause, so that the loss of a restore is known. */
     public Waiting withBackups(Backups.Listing backups) {
-        String found =
-                switch (backups.lineages()) {
-                    case NONE -> ". There is no backup";
-                    case UNKNOWN -> ". The backup store cannot be read: " + backups.detail();
-                    case ONE, IN_USE, SEVERAL -> ". The backups have " + backups.detail();
-                };
+        String found = switch (backups.lineages()) {
+            case NONE -> ". There is no backup";
+            case UNKNOWN -> ". The backup store cannot be read: " + backups.detail();
+            case ONE, IN_USE, SEVERAL -> ". The backups have " + backups.detail();
+        };
         return new Waiting(reason, cause + found, advice);
     }
 

@@ -24,8 +24,9 @@ class SpentSettingsTest {
     @Test
     void aListedMemberThatTheClusterLacksIsReportedAtOnce() {
         settings.update(TWO, List.of(), List.of(member(2, "m2")), 0);
-        assertThat(settings.problems()).singleElement().matches(problem -> problem.text()
-                .contains("[m1]"));
+        assertThat(settings.problems())
+                .singleElement()
+                .matches(problem -> problem.text().contains("[m1]"));
 
         settings.update(TWO, List.of(), List.of(member(1, "m1"), member(2, "m2")), 1);
         assertThat(settings.problems()).isEmpty();

@@ -190,9 +190,10 @@ final class Rewind implements Segment.Listener {
     Map<ByteString, Long> anchors() {
         return current.entrySet().stream()
                 .filter(entry -> selection.isAnchor(entry.getKey()) && isIntact(entry.getValue()))
-                .collect(Collectors.toMap(Map.Entry::getKey, entry -> Objects.requireNonNull(
-                                entry.getValue().version())
-                        .createRevision()));
+                .collect(Collectors.toMap(
+                        Map.Entry::getKey,
+                        entry -> Objects.requireNonNull(entry.getValue().version())
+                                .createRevision()));
     }
 
     /** Returns the state at the requested point, or null if the segment does not contain it. */

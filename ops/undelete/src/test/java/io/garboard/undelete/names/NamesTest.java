@@ -23,14 +23,15 @@ class NamesTest {
                 .map(line -> line.replaceFirst("/v\\d+ | v1 ", " ").replaceAll(" +", " "))
                 .toList();
 
-        assertThat(Resource.BUILT_IN.stream().map(resource -> String.join(
-                                " ",
-                                resource.plural(),
-                                String.join(",", resource.aliases()),
-                                resource.group(),
-                                String.valueOf(resource.namespaced()),
-                                resource.kind())
-                        .replaceAll(" +", " ")))
+        assertThat(Resource.BUILT_IN.stream()
+                        .map(resource -> String.join(
+                                        " ",
+                                        resource.plural(),
+                                        String.join(",", resource.aliases()),
+                                        resource.group(),
+                                        String.valueOf(resource.namespaced()),
+                                        resource.kind())
+                                .replaceAll(" +", " ")))
                 .containsExactlyInAnyOrderElementsOf(expected);
     }
 

@@ -405,9 +405,12 @@ final class RaftAuthService implements AuthService {
             RequestContext context,
             AuthRoleGrantPermissionRequest request,
             ResponseCallback<AuthRoleGrantPermissionResponse> callback) {
-        permissions.grant(context, request, callback.map(header -> AuthRoleGrantPermissionResponse.newBuilder()
-                .setHeader(header)
-                .build()));
+        permissions.grant(
+                context,
+                request,
+                callback.map(header -> AuthRoleGrantPermissionResponse.newBuilder()
+                        .setHeader(header)
+                        .build()));
     }
 
     @Override
@@ -415,9 +418,12 @@ final class RaftAuthService implements AuthService {
             RequestContext context,
             AuthRoleRevokePermissionRequest request,
             ResponseCallback<AuthRoleRevokePermissionResponse> callback) {
-        permissions.revoke(context, request, callback.map(header -> AuthRoleRevokePermissionResponse.newBuilder()
-                .setHeader(header)
-                .build()));
+        permissions.revoke(
+                context,
+                request,
+                callback.map(header -> AuthRoleRevokePermissionResponse.newBuilder()
+                        .setHeader(header)
+                        .build()));
     }
 
     private void change(RequestContext context, AuthChange.Builder change, ResponseCallback<ResponseHeader> callback) {

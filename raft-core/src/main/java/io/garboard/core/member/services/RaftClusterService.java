@@ -126,21 +126,29 @@ public final class RaftClusterService implements ClusterService {
                 .addAllPeerURLs(urls)
                 .setIsLearner(learner)
                 .build();
-        propose(context, checks.add(learner), change, callback.map(after -> MemberAddResponse.newBuilder()
-                .setHeader(header())
-                .setMember(added)
-                .addAllMembers(listed(after))
-                .build()));
+        propose(
+                context,
+                checks.add(learner),
+                change,
+                callback.map(after -> MemberAddResponse.newBuilder()
+                        .setHeader(header())
+                        .setMember(added)
+                        .addAllMembers(listed(after))
+                        .build()));
     }
 
     @Override
     public void memberRemove(
             RequestContext context, MemberRemoveRequest request, ResponseCallback<MemberRemoveResponse> callback) {
         MembershipChange.Builder change = change(MembershipChange.Kind.REMOVE, request.getID());
-        propose(context, checks.remove(request.getID()), change, callback.map(after -> MemberRemoveResponse.newBuilder()
-                .setHeader(header())
-                .addAllMembers(listed(after))
-                .build()));
+        propose(
+                context,
+                checks.remove(request.getID()),
+                change,
+                callback.map(after -> MemberRemoveResponse.newBuilder()
+                        .setHeader(header())
+                        .addAllMembers(listed(after))
+                        .build()));
     }
 
     @Override
@@ -153,10 +161,14 @@ public final class RaftClusterService implements ClusterService {
         }
         MembershipChange.Builder change =
                 change(MembershipChange.Kind.UPDATE, request.getID()).addAllPeerUrls(urls);
-        propose(context, null, change, callback.map(after -> MemberUpdateResponse.newBuilder()
-                .setHeader(header())
-                .addAllMembers(listed(after))
-                .build()));
+        propose(
+                context,
+                null,
+                change,
+                callback.map(after -> MemberUpdateResponse.newBuilder()
+                        .setHeader(header())
+                        .addAllMembers(listed(after))
+                        .build()));
     }
 
     private static MembershipChange.Builder change(MembershipChange.Kind kind, long memberId) {

@@ -202,13 +202,15 @@ public final class RaftLeaseService implements LeaseService {
                         PeerRequest.newBuilder().setLeaseTimeToLive(peerRequest).build(),
                         PeerResponse::getLeaseTimeToLive,
                         attempt -> timeToLive(context, peerRequest, attempt)),
-                new Permitted(context, callback.map(found -> LeaseTimeToLiveResponse.newBuilder()
-                        .setHeader(header())
-                        .setID(request.getID())
-                        .setTTL(found.getTtlSeconds())
-                        .setGrantedTTL(found.getGrantedTtlSeconds())
-                        .addAllKeys(found.getKeysList())
-                        .build())));
+                new Permitted(
+                        context,
+                        callback.map(found -> LeaseTimeToLiveResponse.newBuilder()
+                                .setHeader(header())
+                                .setID(request.getID())
+                                .setTTL(found.getTtlSeconds())
+                                .setGrantedTTL(found.getGrantedTtlSeconds())
+                                .addAllKeys(found.getKeysList())
+                                .build())));
     }
 
     /** Forwards a response only if the caller may read its keys. */

@@ -59,8 +59,9 @@ class RenewalBatchesTest {
     @Test
     void aResponseReleasesOneCallForAllAndAnExpiredLeaseHoldsUpNoOther() {
         first.respond(LeaseRenewResponse.newBuilder().setTtlSeconds(5));
-        assertThat(calls).singleElement().satisfies(call -> assertThat(call.request.getBatchList())
-                .containsExactly(11L, 12L, 13L));
+        assertThat(calls)
+                .singleElement()
+                .satisfies(call -> assertThat(call.request.getBatchList()).containsExactly(11L, 12L, 13L));
 
         calls.remove(0).respond(LeaseRenewResponse.newBuilder().addAllBatchTtlSeconds(List.of(7L, 0L, 9L)));
         assertThat(outcomes).containsExactly("1=5", "11=7", "13=9");

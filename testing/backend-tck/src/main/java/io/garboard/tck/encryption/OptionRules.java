@@ -38,10 +38,11 @@ abstract class OptionRules extends KeyRules {
 
     @Test
     void rule_303_a_bad_value_is_refused_with_its_option() {
-        tested.badOptionValues().forEach((name, value) -> assertThat(
-                        assertFails(REFUSED, () -> open(with(name, value), LONG_TIMEOUT_MILLIS))
+        tested.badOptionValues()
+                .forEach((name, value) -> assertThat(assertFails(
+                                        REFUSED, () -> open(with(name, value), LONG_TIMEOUT_MILLIS))
                                 .getMessage())
-                .contains(name));
+                        .contains(name));
     }
 
     @Test

@@ -106,13 +106,12 @@ abstract class ModelRules extends Rules {
         }
 
         private byte[] newKey() {
-            int length =
-                    switch (random.nextInt(10)) {
-                        case 0 -> random.nextInt(3);
-                        case 1 -> 500 + random.nextInt(24);
-                        case 2 -> 1 << random.nextInt(17);
-                        default -> 1 + random.nextInt(40);
-                    };
+            int length = switch (random.nextInt(10)) {
+                case 0 -> random.nextInt(3);
+                case 1 -> 500 + random.nextInt(24);
+                case 2 -> 1 << random.nextInt(17);
+                default -> 1 + random.nextInt(40);
+            };
             byte[] key = new byte[length];
             // Change only some of the last six bytes, so that keys share prefixes and are prefixes of each other.
             for (int i = random.nextInt(4); i >= 0 && length > 0; i--) {

@@ -232,16 +232,22 @@ class IdentityTest {
                         "\"target\":\"new\"",
                         "\"role\":\"root\""),
                 List.of("\"administration\"", "Snapshot", "\"user\":\"apiserver\""))) {
-            Await.until(PATIENCE, () -> fields + member.logTail(), () -> member.log()
-                    .lines()
-                    .anyMatch(line ->
-                            line.contains("127.0.0.1:") && fields.stream().allMatch(line::contains)));
+            Await.until(
+                    PATIENCE,
+                    () -> fields + member.logTail(),
+                    () -> member.log()
+                            .lines()
+                            .anyMatch(line -> line.contains("127.0.0.1:")
+                                    && fields.stream().allMatch(line::contains)));
         }
         assertThat(member.log()).doesNotContain("top-secret");
-        Await.until(PATIENCE, member::logTail, () -> new ServerMetrics(member)
-                .text()
-                .lines()
-                .anyMatch(line -> line.matches("garboard_problem\\{code=\"peers_trust_clients\".* 1(\\.0)?")));
+        Await.until(
+                PATIENCE,
+                member::logTail,
+                () -> new ServerMetrics(member)
+                        .text()
+                        .lines()
+                        .anyMatch(line -> line.matches("garboard_problem\\{code=\"peers_trust_clients\".* 1(\\.0)?")));
     }
 
     private List<String> tls(String... more) {

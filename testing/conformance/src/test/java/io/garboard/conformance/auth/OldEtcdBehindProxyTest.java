@@ -113,9 +113,11 @@ class OldEtcdBehindProxyTest {
         }
         TxnResponse conflict = app.txn(parse(TRANSACTIONS.get(0), OWN));
         assertThat(conflict.getSucceeded()).isFalse();
-        assertThat(conflict.getResponsesList()).singleElement().satisfies(read -> assertThat(
-                        read.getResponseRange().getKvs(0).getValue().toStringUtf8())
-                .isEqualTo("changed"));
+        assertThat(conflict.getResponsesList())
+                .singleElement()
+                .satisfies(read -> assertThat(
+                                read.getResponseRange().getKvs(0).getValue().toStringUtf8())
+                        .isEqualTo("changed"));
 
         PutRequest put = TextFormat.parse("key: '" + WRITE_ONLY + "'", PutRequest.class);
         assertThat(codeOf(() -> app.put(put.toBuilder().setPrevKv(true).build())))

@@ -88,8 +88,10 @@ class AgedBackupTest {
                     .contains("hunter2");
             HashKVResponse hash = hashKv(member);
             awaitSaved(member, hash.getHeader().getRevision());
-            Await.until(PATIENCE, member::logTail, () -> member.log()
-                    .matches("(?s).*restore test passed: revision=\\d{4}.*"));
+            Await.until(
+                    PATIENCE,
+                    member::logTail,
+                    () -> member.log().matches("(?s).*restore test passed: revision=\\d{4}.*"));
             assertThat(member.log())
                     .doesNotContain("restore test failed", "restore test skipped", "are not in the backups");
             assertThat(files(store, "_full_")).as("full backups by size").hasSizeGreaterThan(1);

@@ -108,16 +108,20 @@ class UndeleteTest {
                         ServerProcess.launch(ServerKind.firstUnderTest(), files.flag(), "--backup-config=" + config);
                 EtcdClient client = server.connect()) {
             Etcdctl etcdctl = new Etcdctl(server.endpoint());
-            Await.until(PATIENCE, server::logTail, () -> !backups(store, ".*_full_.*\\.aes")
-                    .isEmpty());
+            Await.until(
+                    PATIENCE,
+                    server::logTail,
+                    () -> !backups(store, ".*_full_.*\\.aes").isEmpty());
             for (int i = 0; i < KEYS; i++) {
                 put(client, "/app/" + i, Secrets.NEEDLE + i);
             }
             String expected = get(etcdctl, "--prefix", "/app/");
             etcdctl.insist("del", "--prefix", "/app/");
             long last = put(client, "/other", "1");
-            Await.until(PATIENCE, server::logTail, () -> !backups(store, ".*_r" + last + "_after.*\\.aes")
-                    .isEmpty());
+            Await.until(
+                    PATIENCE,
+                    server::logTail,
+                    () -> !backups(store, ".*_r" + last + "_after.*\\.aes").isEmpty());
             etcdctl.insist("compact", Long.toString(last));
             run(0, List.of(), "backup", "now", "--endpoints", server.endpoint());
             List<Path> fulls = backups(store, ".*_full_.*\\.aes");
@@ -223,8 +227,10 @@ class UndeleteTest {
                                     .build());
                 }
                 etcdctl.insist("del", "/k8s/namespaces/shop");
-                Await.until(PATIENCE, etcd::logTail, () -> Files.readString(directory.resolve("out"))
-                        .contains("database space exceeded"));
+                Await.until(
+                        PATIENCE,
+                        etcd::logTail,
+                        () -> Files.readString(directory.resolve("out")).contains("database space exceeded"));
                 etcdctl.insist("alarm", "disarm");
                 Await.until(PATIENCE, etcd::logTail, () -> !waiting.isAlive());
             } finally {
@@ -393,8 +399,10 @@ class UndeleteTest {
 
             Process asking = command(flags, "undelete", "secrets").start();
             try {
-                Await.until(PATIENCE, etcd::logTail, () -> Files.readString(directory.resolve("out"))
-                        .contains("press Enter"));
+                Await.until(
+                        PATIENCE,
+                        etcd::logTail,
+                        () -> Files.readString(directory.resolve("out")).contains("press Enter"));
                 put(client, "/k8s/namespaces/shop", object("Namespace", ""));
                 try (Writer input = asking.outputWriter()) {
                     input.write("\n\ny\n");

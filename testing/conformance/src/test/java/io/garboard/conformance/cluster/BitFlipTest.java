@@ -172,13 +172,12 @@ class BitFlipTest {
     /** Headers are few bytes, but no row checksum covers them. */
     private int offset(int usedBytes) {
         int anywhere = random.nextInt(usedBytes);
-        int offset =
-                switch (random.nextInt(5)) {
-                    case 0 -> anywhere;
-                    case 1 -> random.nextInt(64);
-                    case 2 -> usedBytes - 1 - random.nextInt(200);
-                    default -> anywhere - anywhere % PAGE_BYTES + random.nextInt(random.nextBoolean() ? 16 : 48);
-                };
+        int offset = switch (random.nextInt(5)) {
+            case 0 -> anywhere;
+            case 1 -> random.nextInt(64);
+            case 2 -> usedBytes - 1 - random.nextInt(200);
+            default -> anywhere - anywhere % PAGE_BYTES + random.nextInt(random.nextBoolean() ? 16 : 48);
+        };
         return offset >= 0 && offset < usedBytes ? offset : anywhere;
     }
 

@@ -179,8 +179,10 @@ public final class ClusterUnderLoad implements AutoCloseable {
         Thread thread = new Thread(client, "client-last");
         thread.start();
         try {
-            Await.until(TIMEOUT, () -> "no write at the end\n" + logs.get(), () -> after.stream()
-                    .anyMatch(Operation::isWrite));
+            Await.until(
+                    TIMEOUT,
+                    () -> "no write at the end\n" + logs.get(),
+                    () -> after.stream().anyMatch(Operation::isWrite));
         } finally {
             client.stop();
             thread.join();

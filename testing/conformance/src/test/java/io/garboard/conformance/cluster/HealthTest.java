@@ -201,8 +201,9 @@ class HealthTest extends SelfManagedMembers {
             String overview = post(console + "/v3/console/overview", "{}");
             return overview.contains("members") && overview.contains(field) == listed;
         });
-        await(() -> metrics.values().stream().anyMatch(port -> raised.matcher(post(port.endpoint() + "/metrics", ""))
-                        .find())
+        await(() -> metrics.values().stream()
+                        .anyMatch(port -> raised.matcher(post(port.endpoint() + "/metrics", ""))
+                                .find())
                 == listed);
         await(() -> {
             Etcdctl.Result status = status("-w", "json");
@@ -243,9 +244,11 @@ class HealthTest extends SelfManagedMembers {
 
     private AutoCloseable fillQuota() {
         AtomicInteger count = new AtomicInteger();
-        Await.eagerly(PATIENCE, this::logs, () -> put(
-                        "/registry/configmaps/leak/" + count.incrementAndGet(), VALUE.repeat(20_000))
-                .contains("database space exceeded"));
+        Await.eagerly(
+                PATIENCE,
+                this::logs,
+                () -> put("/registry/configmaps/leak/" + count.incrementAndGet(), VALUE.repeat(20_000))
+                        .contains("database space exceeded"));
         return () -> {
             String deleted =
                     ctl(last, "del --prefix /registry/configmaps/ -w fields").out();

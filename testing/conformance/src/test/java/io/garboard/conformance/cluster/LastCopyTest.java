@@ -127,9 +127,12 @@ class LastCopyTest extends SelfManagedMembers {
         founder.awaitReady();
         Await.until(PATIENCE, this::logs, () -> founder.log().split("staging revision 2", -1).length > 2);
         ctl(founder, "put k3 v");
-        Await.until(PATIENCE, this::logs, () -> Tool.GARBOARD
-                .output("backup", "list", flags.get(flags.size() - 1))
-                .matches("(?s).*revisions \\d+ to [4-9] .*"));
+        Await.until(
+                PATIENCE,
+                this::logs,
+                () -> Tool.GARBOARD
+                        .output("backup", "list", flags.get(flags.size() - 1))
+                        .matches("(?s).*revisions \\d+ to [4-9] .*"));
         start(members.get(2));
         Await.until(PATIENCE, this::logs, () -> {
             for (ServerProcess member : members) {

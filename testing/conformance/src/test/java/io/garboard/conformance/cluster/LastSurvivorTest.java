@@ -36,8 +36,10 @@ class LastSurvivorTest {
             }
 
             survivor.startWithoutWaiting("--drop-damaged-rows");
-            Await.eagerly(Duration.ofMinutes(2), survivor::logTail, () -> survivor.log()
-                    .contains("is kept until the repair is complete"));
+            Await.eagerly(
+                    Duration.ofMinutes(2),
+                    survivor::logTail,
+                    () -> survivor.log().contains("is kept until the repair is complete"));
             survivor.kill();
             survivor.startWithoutWaiting("--force-new-cluster");
             assertThat(survivor.awaitEnd()).isEqualTo(1);

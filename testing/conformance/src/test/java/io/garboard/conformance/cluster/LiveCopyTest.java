@@ -49,8 +49,10 @@ class LiveCopyTest {
                 member.awaitReady();
                 assertThat(OldWrites.read(member)).containsExactly("kept", "victim");
                 assertThat(data.resolve("set-aside/member/wal")).isNotEmptyDirectory();
-                Await.eagerly(Duration.ofMinutes(2), member::logTail, () -> member.log()
-                        .contains("writes_may_be_missing"));
+                Await.eagerly(
+                        Duration.ofMinutes(2),
+                        member::logTail,
+                        () -> member.log().contains("writes_may_be_missing"));
             }
         }
     }

@@ -173,9 +173,12 @@ class SelfManagedTest extends SelfManagedMembers {
                 .filter(line -> line.contains(", m2,"))
                 .findFirst()
                 .orElseThrow();
-        Await.until(PATIENCE, this::logs, () -> !ctl(emptied, "member remove " + id.substring(0, id.indexOf(',')))
-                .err()
-                .contains("unhealthy cluster"));
+        Await.until(
+                PATIENCE,
+                this::logs,
+                () -> !ctl(emptied, "member remove " + id.substring(0, id.indexOf(',')))
+                        .err()
+                        .contains("unhealthy cluster"));
         assertThat(removed.awaitEnd()).isEqualTo(75);
         start(removed);
         awaitVoters(3);

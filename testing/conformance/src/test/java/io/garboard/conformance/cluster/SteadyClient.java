@@ -47,8 +47,10 @@ final class SteadyClient implements AutoCloseable {
     void freeze() throws IOException {
         assertThat(ask()).isEqualTo("freezing");
         Path stat = Path.of("/proc", Long.toString(process.pid()), "stat");
-        Await.until(Duration.ofMinutes(1), () -> "it does not stop", () -> Files.readString(stat)
-                .contains(") T "));
+        Await.until(
+                Duration.ofMinutes(1),
+                () -> "it does not stop",
+                () -> Files.readString(stat).contains(") T "));
     }
 
     void thaw() throws IOException, InterruptedException {

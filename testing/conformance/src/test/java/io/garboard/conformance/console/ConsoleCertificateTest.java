@@ -64,9 +64,12 @@ class ConsoleCertificateTest {
                 assertThat(browser.perform(action)).contains("Done: ");
             }
             for (String method : List.of("RotateKek", "RotateDek")) {
-                Await.until(Duration.ofMinutes(2), server::logTail, () -> server.log()
-                        .lines()
-                        .anyMatch(line -> line.contains(method) && line.contains("\"user\":\"root\"")));
+                Await.until(
+                        Duration.ofMinutes(2),
+                        server::logTail,
+                        () -> server.log()
+                                .lines()
+                                .anyMatch(line -> line.contains(method) && line.contains("\"user\":\"root\"")));
             }
         }
     }

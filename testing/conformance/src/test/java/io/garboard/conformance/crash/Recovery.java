@@ -90,9 +90,10 @@ final class Recovery {
         Set<Long> there = client.lease().leaseLeases(LeaseLeasesRequest.getDefaultInstance()).getLeasesList().stream()
                 .map(LeaseStatus::getID)
                 .collect(Collectors.toSet());
-        model.leases().forEach(id -> assertThat(ledger.leases().containsKey(id) || there.contains(id))
-                .as("lease " + id)
-                .isTrue());
+        model.leases()
+                .forEach(id -> assertThat(ledger.leases().containsKey(id) || there.contains(id))
+                        .as("lease " + id)
+                        .isTrue());
         ledger.leases().forEach((id, fate) -> {
             if (fate != Ledger.LeaseFate.UNKNOWN) {
                 assertThat(there.contains(id)).as("lease %s, %s", id, fate).isEqualTo(fate == Ledger.LeaseFate.GRANTED);

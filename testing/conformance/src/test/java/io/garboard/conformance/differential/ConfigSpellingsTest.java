@@ -149,9 +149,10 @@ final class ConfigSpellingsTest {
     @ParameterizedTest
     @ValueSource(strings = {"max-txn-ops: 1.5", "pre-vote: maybe", "socket-options:\n\treuse-port: true", "<<: text"})
     void rejected(String lines) throws Exception {
-        onBoth(BASE + "initial-cluster: m1=http://127.0.0.1:$PEER\n" + lines, UTF_8, server -> assertThat(
-                        server.awaitEnd())
-                .isNotZero());
+        onBoth(
+                BASE + "initial-cluster: m1=http://127.0.0.1:$PEER\n" + lines,
+                UTF_8,
+                server -> assertThat(server.awaitEnd()).isNotZero());
     }
 
     private static double quota(ServerProcess server) throws Exception {

@@ -164,8 +164,10 @@ class LocksAndElectionsTest {
             run(campaign("office", 1, "a"));
             run(campaign("office", 1, "b"));
             run(leader("office"));
-            transcript.subList(before, transcript.size()).replaceAll(line -> line.replaceAll("(rev\\w*): \\d+", "$1: N")
-                    .replaceAll("version: \\d+", "version: N"));
+            transcript
+                    .subList(before, transcript.size())
+                    .replaceAll(line ->
+                            line.replaceAll("(rev\\w*): \\d+", "$1: N").replaceAll("version: \\d+", "version: N"));
         }
 
         private void grant(long lease) {

@@ -145,8 +145,10 @@ class PeerUrlSpellingsTest {
             try (EtcdClient client = server.connect();
                     ServerSocket peer = listen(3)) {
                 var unused = addLearner(client, "http://db_one.3f4a:PORT", peer);
-                Await.until(Duration.ofSeconds(60), server::logTail, () -> server.log()
-                        .contains("connection refused"));
+                Await.until(
+                        Duration.ofSeconds(60),
+                        server::logTail,
+                        () -> server.log().contains("connection refused"));
                 Files.writeString(hosts, "127.0.0.4 db_one.3f4a\n127.0.0.3 db_one.3f4a\n");
                 peer.accept().close();
             }

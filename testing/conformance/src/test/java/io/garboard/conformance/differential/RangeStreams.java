@@ -28,12 +28,11 @@ final class RangeStreams {
     /** Without an order RangeStream takes any target, and sorts by key nevertheless; Range does sort by the target. */
     private static boolean isCustom(RangeRequest request) {
         boolean byKey = request.getSortTarget() == RangeRequest.SortTarget.KEY;
-        boolean ordered =
-                switch (request.getSortOrder()) {
-                    case NONE -> false;
-                    case ASCEND -> !byKey;
-                    default -> true;
-                };
+        boolean ordered = switch (request.getSortOrder()) {
+            case NONE -> false;
+            case ASCEND -> !byKey;
+            default -> true;
+        };
         return ordered
                 || request.getMinModRevision() != 0
                 || request.getMaxModRevision() != 0

@@ -100,9 +100,10 @@ class OtherPrefixTest {
                 put(client, TEAM_A + "2", SECRET);
                 Await.until(PATIENCE, proxy::logTail, () -> !get(direct, TEAM_A).contains(Secrets.NEEDLE));
                 assertThat(List.of(get(client, TEAM_A), get(client, TEAM_B))).containsOnly(SECRET);
-                Await.until(PATIENCE, proxy::logTail, () -> !new ServerMetrics(proxy)
-                        .text()
-                        .contains("/team_a/"));
+                Await.until(
+                        PATIENCE,
+                        proxy::logTail,
+                        () -> !new ServerMetrics(proxy).text().contains("/team_a/"));
             }
         }
     }
@@ -132,8 +133,10 @@ class OtherPrefixTest {
                     isProxy ? ServerProcess.launchInFrontOf(store, "proxy", List.of(), files.flag(), user) : null) {
                 ServerProcess server = isProxy ? proxy : store;
                 Etcdctl etcdctl = new Etcdctl(server.endpoint());
-                Await.until(PATIENCE, server::logTail, () -> status(server, "--user=root:r")
-                        .contains("encrypted: "));
+                Await.until(
+                        PATIENCE,
+                        server::logTail,
+                        () -> status(server, "--user=root:r").contains("encrypted: "));
                 assertThat(etcdctl.run("put", TEAM_B, SECRET).err()).contains("user name is empty");
                 assertThat(etcdctl.run("--user=a:a", "put", TEAM_B, SECRET).err())
                         .contains("permission denied");

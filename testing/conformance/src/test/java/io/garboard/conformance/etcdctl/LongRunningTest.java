@@ -153,10 +153,12 @@ class LongRunningTest {
     }
 
     private static void awaitKeys(Terminal terminal, String prefix, String expected, Path out) {
-        Await.until(TIMEOUT, () -> "no '" + expected + "': " + read(out), () -> terminal.run(
-                        Step.of("get --prefix " + prefix))
-                .replace('\n', ' ')
-                .equals("exit 0 " + expected));
+        Await.until(
+                TIMEOUT,
+                () -> "no '" + expected + "': " + read(out),
+                () -> terminal.run(Step.of("get --prefix " + prefix))
+                        .replace('\n', ' ')
+                        .equals("exit 0 " + expected));
     }
 
     private String watch(Terminal terminal, String command) throws Exception {
@@ -171,9 +173,12 @@ class LongRunningTest {
             await(out, sentinel);
             if (command.endsWith("fields")) {
                 // The fields of an event come one by one, and this is the last.
-                Await.until(TIMEOUT, () -> "no end of the event in " + read(out), () -> read(out)
-                        .substring(read(out).lastIndexOf(sentinel))
-                        .contains("\"Lease\""));
+                Await.until(
+                        TIMEOUT,
+                        () -> "no end of the event in " + read(out),
+                        () -> read(out)
+                                .substring(read(out).lastIndexOf(sentinel))
+                                .contains("\"Lease\""));
             }
             // How events are batched decides how often the header is printed.
             return command.matches(".*-w (json|fields)") ? eventsOnly(Files.readString(out)) : Files.readString(out);

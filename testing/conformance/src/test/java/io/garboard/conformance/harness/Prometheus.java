@@ -128,8 +128,9 @@ public final class Prometheus implements AutoCloseable {
     public void awaitAlert(String name) {
         if (process != null) {
             Await.until(
-                    PATIENCE, () -> name + " does not fire, but " + firing() + "\n" + read(), () -> firing().contains(
-                                    name));
+                    PATIENCE,
+                    () -> name + " does not fire, but " + firing() + "\n" + read(),
+                    () -> firing().contains(name));
         }
     }
 

@@ -195,8 +195,10 @@ public final class ServerProcess implements AutoCloseable {
 
     /** Waits until it ends by itself, and tells its exit code. */
     public int awaitEnd() {
-        Await.until(READY_TIMEOUT, () -> kind + " does not end\n" + logTail(), () -> !running()
-                .isAlive());
+        Await.until(
+                READY_TIMEOUT,
+                () -> kind + " does not end\n" + logTail(),
+                () -> !running().isAlive());
         Children.remove(running());
         return running().exitValue();
     }

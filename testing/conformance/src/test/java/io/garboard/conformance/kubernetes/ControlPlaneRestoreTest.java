@@ -77,8 +77,10 @@ class ControlPlaneRestoreTest {
                 keys.keyring("add-local-version", "--file", keys.keyFile().toString());
                 keys.keyring(keyring.apply("rotate-kek"));
                 keys.keyring(keyring.apply("rotate-dek"));
-                Await.until(PATIENCE, cluster::logTails, () -> keys.keyring(keyring.apply("status"))
-                        .contains("epoch 2: active"));
+                Await.until(
+                        PATIENCE,
+                        cluster::logTails,
+                        () -> keys.keyring(keyring.apply("status")).contains("epoch 2: active"));
                 createSecrets(plane, "rotated");
                 secrets = secrets(plane);
                 cluster.awaitBackup();
@@ -89,8 +91,10 @@ class ControlPlaneRestoreTest {
             restore(cluster);
             keys.configure(List.of("/registry/secrets/"), "administrators: [server]");
             start(cluster, keys);
-            Await.until(PATIENCE, cluster::logTails, () -> keys.keyring(keyring.apply("status"))
-                    .contains("all as they should be"));
+            Await.until(
+                    PATIENCE,
+                    cluster::logTails,
+                    () -> keys.keyring(keyring.apply("status")).contains("all as they should be"));
             try (ControlPlane plane = ControlPlane.start(directory, tls, urls)) {
                 assertThat(secrets(plane)).isEqualTo(secrets);
             }

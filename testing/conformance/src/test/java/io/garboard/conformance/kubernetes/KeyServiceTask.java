@@ -125,8 +125,10 @@ public final class KeyServiceTask {
                 PATIENCE,
                 cluster::logTails,
                 () -> Tool.GARBOARD.run(status).out().contains(done));
-        Await.until(PATIENCE, cluster::logTails, () -> task().run(variables(cluster), Map.of())
-                .contains(done));
+        Await.until(
+                PATIENCE,
+                cluster::logTails,
+                () -> task().run(variables(cluster), Map.of()).contains(done));
     }
 
     private void backUp(ClusterProcesses cluster, String service, SecretWriter secrets) throws Exception {

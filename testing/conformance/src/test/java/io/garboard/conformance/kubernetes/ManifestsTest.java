@@ -110,8 +110,10 @@ class ManifestsTest {
         assumeThat(List.of("helm", "kubectl", "kube-apiserver")).allMatch(Binaries::isInstalled);
         Process local = startApiServer();
         create(SETUP);
-        Await.until(PATIENCE, () -> "no PodMonitor API", () -> kubectl("api-resources")
-                .matches("(?s).*PodMonitor.*PrometheusRule.*"));
+        Await.until(
+                PATIENCE,
+                () -> "no PodMonitor API",
+                () -> kubectl("api-resources").matches("(?s).*PodMonitor.*PrometheusRule.*"));
 
         for (String mode : List.of("sidecar", "cluster", "proxy", "eks", "openshift", "shared-store")) {
             create(render(mode, "--values=" + EXAMPLES.resolve("values/" + mode + ".yaml")));

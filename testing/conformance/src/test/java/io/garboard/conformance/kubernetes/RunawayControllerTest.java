@@ -108,19 +108,22 @@ class RunawayControllerTest {
         for (String leader : List.of("kube-controller-manager", "kube-scheduler")) {
             String lease = LEASES + "kube-system/leases/" + leader;
             String before = plane.send("GET", lease, "", "").body();
-            Await.until(PATIENCE, plane::logs, () -> !plane.send("GET", lease, "", "")
-                    .body()
-                    .equals(before));
+            Await.until(
+                    PATIENCE,
+                    plane::logs,
+                    () -> !plane.send("GET", lease, "", "").body().equals(before));
             assertThat(Files.readString(directory.resolve(leader + ".log"))).doesNotContain(NO_SPACE);
         }
     }
 
     private void awaitRecovery() {
         try (EtcdClient client = store.connect()) {
-            Await.until(PATIENCE, store::logTail, () -> Insist.on(
-                            () -> client.maintenance().status(StatusRequest.getDefaultInstance()))
-                    .getErrorsList()
-                    .isEmpty());
+            Await.until(
+                    PATIENCE,
+                    store::logTail,
+                    () -> Insist.on(() -> client.maintenance().status(StatusRequest.getDefaultInstance()))
+                            .getErrorsList()
+                            .isEmpty());
         }
         plane.create(REPORTS, report());
     }

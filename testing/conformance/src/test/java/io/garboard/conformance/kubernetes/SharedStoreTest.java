@@ -63,8 +63,10 @@ class SharedStoreTest {
                 undelete(a, b);
                 flood(a, b);
                 if (Boolean.getBoolean("defaultCompaction")) {
-                    Await.until(PATIENCE.multipliedBy(3), store::logTail, () -> !metrics()
-                            .contains("garboard_writes_refused{"));
+                    Await.until(
+                            PATIENCE.multipliedBy(3),
+                            store::logTail,
+                            () -> !metrics().contains("garboard_writes_refused{"));
                 }
             }
         }

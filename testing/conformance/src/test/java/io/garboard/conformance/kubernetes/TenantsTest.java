@@ -111,9 +111,10 @@ class TenantsTest {
         String objects = NAMESPACES + "/" + namespace + "/" + resource;
         own.create(NAMESPACES, "{\"metadata\":{\"name\":\"" + namespace + "\"}}");
         own.create(objects, object.get());
-        Await.eagerly(PATIENCE, store::logTail, () -> IntStream.range(0, 100)
-                .parallel()
-                .anyMatch(i -> isRefused(own, objects, object.get())));
+        Await.eagerly(
+                PATIENCE,
+                store::logTail,
+                () -> IntStream.range(0, 100).parallel().anyMatch(i -> isRefused(own, objects, object.get())));
 
         prometheus.awaitAlert("GarboardWritesRefused");
         Await.until(PATIENCE, store::logTail, () -> !refusals().isEmpty());
@@ -127,9 +128,12 @@ class TenantsTest {
                         "resource_namespace=\"" + namespace + "\"");
 
         own.restartApiServer();
-        Await.until(PATIENCE, own::logs, () -> own.send("GET", NAMESPACES + "/default/endpoints/kubernetes", "", "")
-                .body()
-                .contains(ControlPlane.ADVERTISED));
+        Await.until(
+                PATIENCE,
+                own::logs,
+                () -> own.send("GET", NAMESPACES + "/default/endpoints/kubernetes", "", "")
+                        .body()
+                        .contains(ControlPlane.ADVERTISED));
         assertWorks(own);
         assertWorks(other);
         assertThat(isRefused(own, objects, object.get())).isTrue();

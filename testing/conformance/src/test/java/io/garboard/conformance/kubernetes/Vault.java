@@ -35,8 +35,9 @@ final class Vault implements AutoCloseable {
     /** Returns the key service, which logs in with a ServiceAccount of this control plane. */
     String setUp(ControlPlane plane) throws Exception {
         Await.until(
-                Duration.ofMinutes(2), () -> "Vault does not start", () -> Files.readString(directory.resolve("log"))
-                        .contains("Root Token:"));
+                Duration.ofMinutes(2),
+                () -> "Vault does not start",
+                () -> Files.readString(directory.resolve("log")).contains("Root Token:"));
         Path root = Binaries.repositoryRoot();
         assertThat(run("sed -n 's/^#   //p' " + root.resolve("examples/encryption/vault-transit.yaml")
                         + " | sh -e | awk '$1 == \"token\" { print $2 }' | xargs vault token lookup"))

@@ -114,8 +114,10 @@ class MemoryLimitTest {
             assertThat(keys).isGreaterThan(50_000);
             prometheus.awaitAlert("GarboardMemoryRunsOut");
             prometheus.awaitAlert("GarboardWritesRefused");
-            Await.until(Duration.ofMinutes(3), server::logTail, () -> server.log()
-                    .contains("raise the memory limit to 384Mi"));
+            Await.until(
+                    Duration.ofMinutes(3),
+                    server::logTail,
+                    () -> server.log().contains("raise the memory limit to 384Mi"));
 
             server.kill();
             server.start();

@@ -54,8 +54,10 @@ class QuotaTest {
                 EtcdClient client = server.connect()) {
             long revision = fill(client);
             // etcd refuses whether raising the alarm came to anything or not.
-            Await.until(Duration.ofMinutes(3), () -> "no alarm", () -> !alarms(client)
-                    .isEmpty());
+            Await.until(
+                    Duration.ofMinutes(3),
+                    () -> "no alarm",
+                    () -> !alarms(client).isEmpty());
             List<AlarmMember> alarms = alarms(client);
             assertThat(alarms).hasSize(1);
             assertThat(alarms.get(0).getAlarm()).isEqualTo(AlarmType.NOSPACE);

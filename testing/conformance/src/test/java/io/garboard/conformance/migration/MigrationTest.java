@@ -327,9 +327,10 @@ class MigrationTest {
         assertThat(events(next, first + 1, last)).isEqualTo(expected);
         List<ByteString> written =
                 expected.stream().map(event -> event.getKv().getValue()).toList();
-        clients.answered().forEach((revision, value) -> assertThat(revision <= first || written.contains(value))
-                .as("the write that was answered with revision %s", revision)
-                .isTrue());
+        clients.answered()
+                .forEach((revision, value) -> assertThat(revision <= first || written.contains(value))
+                        .as("the write that was answered with revision %s", revision)
+                        .isTrue());
         // Short ones have ended since, where they can.
         assertThat(leases(old)).containsAll(leases(next));
     }

@@ -81,8 +81,10 @@ class MoveWithUsersTest {
                 String told = Tool.GARBOARD.output(
                         "migrate", "--from", etcd.endpoint(), "--to", next.endpoint(), "--switch", "--user", ROOT);
                 assertThat(told).contains("takes no writes any more");
-                Await.until(Duration.ofMinutes(3), notTold::logTail, () -> notTold.log()
-                        .contains("is fenced by a migration"));
+                Await.until(
+                        Duration.ofMinutes(3),
+                        notTold::logTail,
+                        () -> notTold.log().contains("is fenced by a migration"));
                 etcd.stop();
                 ask(proxy, CLIENT, "put", KEY + "-more", "written later");
                 assertThat(ask(proxy, CLIENT, "get", "--prefix", KEY)).contains("in clear", "written later");

@@ -173,12 +173,11 @@ class TakeoverTest {
             migrate.kill();
             return "the command";
         }
-        ServerProcess victim =
-                switch (draw) {
-                    case 1 -> proxies.upstream;
-                    case 2 -> proxies.successor;
-                    default -> proxies.both.get(draw - 3);
-                };
+        ServerProcess victim = switch (draw) {
+            case 1 -> proxies.upstream;
+            case 2 -> proxies.successor;
+            default -> proxies.both.get(draw - 3);
+        };
         victim.kill();
         victim.start();
         return draw == 1 ? "the old one" : draw == 2 ? "the new one" : "a proxy";

@@ -104,10 +104,12 @@ class ReleasedSituationsTest {
                                     .exitCode()
                             == 0);
             int[] name = {0};
-            Await.eagerly(PATIENCE, server::logTail, () -> etcdctl.insist(
-                            "put", "/registry/configmaps/runaway/new-" + ++name[0], "x".repeat(30_000))
-                    .err()
-                    .contains("database space exceeded"));
+            Await.eagerly(
+                    PATIENCE,
+                    server::logTail,
+                    () -> etcdctl.insist("put", "/registry/configmaps/runaway/new-" + ++name[0], "x".repeat(30_000))
+                            .err()
+                            .contains("database space exceeded"));
             assertThat(etcdctl.insist("put", "/registry/pods/shop/db", "v").out())
                     .isEqualTo("OK\n");
         }

@@ -279,8 +279,12 @@ final class KeyOperator {
             // A proxy that is down is not waited for, so the keyring may have moved to the odd key.
             bringKeysBack();
         }
-        world.await(Promise.PROGRESS, 120, "the previous service is no longer needed", () -> machines.stream()
-                .allMatch(machine -> machine.keyringStatus().contains("no longer needed")));
+        world.await(
+                Promise.PROGRESS,
+                120,
+                "the previous service is no longer needed",
+                () -> machines.stream()
+                        .allMatch(machine -> machine.keyringStatus().contains("no longer needed")));
         rollOut(machine -> machine.previous = null);
     }
 
@@ -329,8 +333,11 @@ final class KeyOperator {
     }
 
     private void awaitReadable(Promise promise, int seconds, List<Machine> some) {
-        world.await(promise, seconds, some + " read every value", () -> some.stream()
-                .allMatch(clients::readsEverything));
+        world.await(
+                promise,
+                seconds,
+                some + " read every value",
+                () -> some.stream().allMatch(clients::readsEverything));
     }
 
     private boolean isAnyLockedOut() {
@@ -348,8 +355,12 @@ final class KeyOperator {
         // The next incident begins with all KEKs in place, and a working one as the current.
         giveAll(newKey());
         bringKeysBack();
-        world.await(Promise.WARNING_AND_RESCUE, 15, "no problem is left", () -> site.configured().stream()
-                .allMatch(machine -> machine.warnings().isEmpty()));
+        world.await(
+                Promise.WARNING_AND_RESCUE,
+                15,
+                "no problem is left",
+                () -> site.configured().stream()
+                        .allMatch(machine -> machine.warnings().isEmpty()));
         awaitReadable(Promise.WARNING_AND_RESCUE, 15, machines);
     }
 

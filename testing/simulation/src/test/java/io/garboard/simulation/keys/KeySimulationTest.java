@@ -176,8 +176,11 @@ class KeySimulationTest {
             machine.start();
             site.world.sleep(5_000);
             machine.current.disabled.add("k1");
-            site.world.await(Promise.WARNING_AND_RESCUE, 70, "a warning", () -> !machine.warnings()
-                    .isEmpty());
+            site.world.await(
+                    Promise.WARNING_AND_RESCUE,
+                    70,
+                    "a warning",
+                    () -> !machine.warnings().isEmpty());
             assertThat(machine.warnings()).contains("Do not restart", "rotate-kek");
         }
     }

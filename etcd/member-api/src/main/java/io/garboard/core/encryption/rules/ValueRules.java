@@ -67,12 +67,11 @@ public final class ValueRules {
     private boolean allow(List<RequestOp> operations) {
         for (int i = 0; i < operations.size(); i++) {
             RequestOp operation = operations.get(i);
-            boolean allowed =
-                    switch (operation.getRequestCase()) {
-                        case REQUEST_PUT -> allow(operation.getRequestPut());
-                        case REQUEST_TXN -> allow(operation.getRequestTxn());
-                        default -> true;
-                    };
+            boolean allowed = switch (operation.getRequestCase()) {
+                case REQUEST_PUT -> allow(operation.getRequestPut());
+                case REQUEST_TXN -> allow(operation.getRequestTxn());
+                default -> true;
+            };
             if (!allowed) {
                 return false;
             }
