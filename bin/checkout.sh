@@ -18,7 +18,7 @@ is_stale() {
 build() {
   # Another launcher may have built it meanwhile.
   is_stale || return 0
-  command -v mvn >/dev/null 2>&1 || fail "not built yet, and there is no mvn to build with: install Maven 3.8.6 or newer"
+  command -v mvn >/dev/null 2>&1 || fail "not built yet, and there is no mvn to build with: install Maven 3.10 or newer"
   command -v "$home/bin/javac" >/dev/null 2>&1 || fail "not built yet, and $home is no JDK: it has no javac"
   mkdir -p "${dist%/*}"
   log=${dist%/*}/build.log
