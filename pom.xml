@@ -55,23 +55,22 @@
     <armeria.version>1.44.0</armeria.version>
     <netty.version>4.2.22.Final</netty.version>
     <grpc.version>1.86.0</grpc.version>
-    <protobuf.version>3.25.9</protobuf.version>
+    <protobuf.version>4.37.1</protobuf.version>
     <guava.version>33.8.0-jre</guava.version>
     <jackson.version>2.23.1</jackson.version>
     <micrometer.version>1.18.1</micrometer.version>
     <prometheus.version>1.10.0</prometheus.version>
     <lmdbjava.version>0.9.3</lmdbjava.version>
-    <!-- The version that lmdbjava is built with. -->
-    <jnr-ffi.version>2.2.18</jnr-ffi.version>
+    <jnr-ffi.version>2.3.7</jnr-ffi.version>
     <sqlite-jdbc.version>3.55.0.0</sqlite-jdbc.version>
     <slf4j.version>2.0.20</slf4j.version>
     <logback.version>1.6.10</logback.version>
-    <selenium.version>4.53.0</selenium.version>
-    <d3-hierarchy.version>3.1.2</d3-hierarchy.version>
+    <selenium.version>4.55.0</selenium.version>
+    <d3-hierarchy.version>3.1.3</d3-hierarchy.version>
     <snakeyaml-engine.version>3.2</snakeyaml-engine.version>
     <picocli.version>4.7.7</picocli.version>
     <jspecify.version>1.0.1</jspecify.version>
-    <errorprone-annotations.version>2.50.0</errorprone-annotations.version>
+    <errorprone-annotations.version>2.54.0</errorprone-annotations.version>
     <gson.version>2.15.0</gson.version>
     <j2objc-annotations.version>3.1</j2objc-annotations.version>
     <tink.version>1.24.0</tink.version>
@@ -79,36 +78,37 @@
     <spring-security.version>7.2.1</spring-security.version>
     <nimbus-jose-jwt.version>10.11.1</nimbus-jose-jwt.version>
     <bouncycastle.version>1.87</bouncycastle.version>
-    <java-diff-utils.version>4.16</java-diff-utils.version>
+    <java-diff-utils.version>4.18</java-diff-utils.version>
     <corretto-crypto.version>2.5.0</corretto-crypto.version>
     <!-- Both jars have their library at the same path, so this machine's must come first. Packages keep one. -->
     <corretto-crypto.first>linux-x86_64</corretto-crypto.first>
     <corretto-crypto.second>linux-aarch_64</corretto-crypto.second>
-    <awssdk.version>2.61.7</awssdk.version>
+    <awssdk.version>2.61.10</awssdk.version>
 
     <!-- Tests. -->
     <junit.version>5.14.4</junit.version>
-    <armeria-grpc.version>1.36.0</armeria-grpc.version>
-    <assertj.version>3.27.6</assertj.version>
-    <archunit.version>1.5.0</archunit.version>
+    <armeria-grpc.version>1.43.1</armeria-grpc.version>
+    <assertj.version>3.27.7</assertj.version>
+    <archunit.version>1.5.1</archunit.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <jetcd.version>0.8.7</jetcd.version>
-    <japicmp.version>0.27.0</japicmp.version>
+    <japicmp.version>1.1.0</japicmp.version>
     <jmh.version>1.37</jmh.version>
-    <s3proxy.version>4.1.0</s3proxy.version>
-    <jackson3.version>3.2.2</jackson3.version>
+    <s3proxy.version>4.4.0</s3proxy.version>
+    <jackson3.version>3.3.1</jackson3.version>
     <jimfs.version>1.3.2</jimfs.version>
     <jazzer.version>0.30.0</jazzer.version>
     <lincheck.version>3.7</lincheck.version>
-    <servlet-api.version>6.0.0</servlet-api.version>
+    <servlet-api.version>6.1.0</servlet-api.version>
 
-    <!-- Build. Error Prone 2.42 and NullAway 0.12 are the last that run on JDK 17. -->
-    <errorprone.version>2.42.0</errorprone.version>
-    <nullaway.version>0.12.10</nullaway.version>
+    <!-- Build. -->
+    <errorprone.version>2.54.0</errorprone.version>
+    <nullaway.version>0.14.4</nullaway.version>
     <errorprone.plugin>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-sources/.*</errorprone.plugin>
     <palantir-java-format.version>2.103.0</palantir-java-format.version>
 
-    <javac.lint>all,-processing,-serial,-classfile,-options</javac.lint>
+    <!-- Generated Protobuf builders fall through their cases. Error Prone checks that in the other code. -->
+    <javac.lint>all,-processing,-serial,-classfile,-options,-fallthrough</javac.lint>
 
     <!-- Extra JVM flags for tests: empty on JDK 17, filled by the jdk24+ profile. -->
     <test.jvm.flags></test.jvm.flags>
@@ -522,32 +522,32 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-resources-plugin</artifactId>
-          <version>3.3.1</version>
+          <version>3.5.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-install-plugin</artifactId>
-          <version>3.1.4</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-dependency-plugin</artifactId>
-          <version>3.8.1</version>
+          <version>3.11.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-compiler-plugin</artifactId>
-          <version>3.14.1</version>
+          <version>3.16.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-jar-plugin</artifactId>
-          <version>3.4.2</version>
+          <version>3.5.1</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-source-plugin</artifactId>
-          <version>3.4.0</version>
+          <version>3.5.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -561,7 +561,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-surefire-plugin</artifactId>
-          <version>3.5.6</version>
+          <version>3.7.0</version>
           <configuration>
             <argLine>${test.jvm.heap} ${test.jvm.compiler} ${test.jvm.flags} ${test.jvm.opens} ${test.tck}</argLine>
             <forkCount>${test.forks}</forkCount>
@@ -595,7 +595,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-enforcer-plugin</artifactId>
-        <version>3.6.3</version>
+        <version>3.8.0</version>
         <executions>
           <execution>
             <id>enforce</id>
@@ -609,7 +609,7 @@
                   <message>Garboard builds with JDK 17 or newer: set JAVA_HOME.</message>
                 </requireJavaVersion>
                 <requireMavenVersion>
-                  <version>[3.8.6,)</version>
+                  <version>[3.10,)</version>
                 </requireMavenVersion>
                 <dependencyConvergence/>
                 <banDuplicatePomDependencyVersions/>
@@ -709,6 +709,23 @@
       <build>
         <plugins>
           <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-enforcer-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>enforce</id>
+                <configuration>
+                  <rules>
+                    <requireJavaVersion>
+                      <version>[25,)</version>
+                      <message>-Pchecks needs JDK 25 or newer: set JAVA_HOME.</message>
+                    </requireJavaVersion>
+                  </rules>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
             <groupId>com.diffplug.spotless</groupId>
             <artifactId>spotless-maven-plugin</artifactId>
             <executions>
@@ -783,7 +800,7 @@
         <jdk>[21,)</jdk>
       </activation>
       <properties>
-        <javac.lint>all,-processing,-serial,-classfile,-options,-this-escape</javac.lint>
+        <javac.lint>all,-processing,-serial,-classfile,-options,-fallthrough,-this-escape</javac.lint>
       </properties>
     </profile>
     <!-- From JDK 24 on, native access and Unsafe warn unless they are allowed by flag. -->

@@ -9,12 +9,8 @@ updates:
         patterns: ["io.netty:*", "io.grpc:*", "com.linecorp.armeria:*", "com.fasterxml.jackson*"]
     ignore:
       - dependency-name: "io.garboard:*"
-      # The released API and the kit are built on these major versions.
-      - {dependency-name: "com.google.protobuf:*", update-types: ["version-update:semver-major"]}
+      # Plug-ins run the released kit with this major version.
       - {dependency-name: "org.junit*", update-types: ["version-update:semver-major"]}
-      # Later versions do not run on JDK 17.
-      - dependency-name: "com.google.errorprone:error_prone_core"
-      - dependency-name: "com.uber.nullaway:nullaway"
   - package-ecosystem: github-actions
     directory: /
     schedule: {interval: monthly}

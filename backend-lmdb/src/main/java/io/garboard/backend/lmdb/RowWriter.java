@@ -43,6 +43,7 @@ final class RowWriter implements WriteBatch.Visitor {
     }
 
     /** Commits {@code batch} atomically, and returns the number of pages in use afterwards. */
+    @SuppressWarnings("ReferenceEquality") // NONE is a sentinel
     long commit(WriteBatch batch) throws StorageException {
         try (Txn<NativeBytes> begun = generation.beginWrite()) {
             txn = begun;
@@ -114,6 +115,7 @@ final class RowWriter implements WriteBatch.Visitor {
     }
 
     /** Returns whether {@code key} sorts after the table's entry in {@link #lastKeys} and, if so, stores it there. */
+    @SuppressWarnings("ReferenceEquality") // NONE is a sentinel
     private boolean isLast(Table table, byte[] key) {
         byte[] last = lastKeys.computeIfAbsent(table, this::readLastKey);
         boolean isAfterLast = last == NONE || Arrays.compareUnsigned(key, last) > 0;

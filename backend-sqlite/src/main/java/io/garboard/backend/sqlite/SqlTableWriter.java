@@ -47,6 +47,7 @@ final class SqlTableWriter {
         delete.addBatch();
     }
 
+    @SuppressWarnings("ReferenceEquality") // a batch belongs to one statement object
     private void switchTo(PreparedStatement statement) throws SQLException {
         if (waiting != statement) {
             flush();

@@ -311,6 +311,7 @@ final class EncryptedKv implements KvService {
                 : response.toBuilder().setPrevKv(row).build();
     }
 
+    @SuppressWarnings("ReferenceEquality") // detects that no row was encrypted
     static RangeResponse decrypt(RangeResponse response, EncryptionRules rules) throws UnusableValueException {
         List<ByteString> rows = decrypt(response.getKvsList(), rules);
         return rows == response.getKvsList()
@@ -318,6 +319,7 @@ final class EncryptedKv implements KvService {
                 : response.toBuilder().clearKvs().addAllKvs(rows).build();
     }
 
+    @SuppressWarnings("ReferenceEquality") // detects that no row was encrypted
     static DeleteRangeResponse decrypt(DeleteRangeResponse response, EncryptionRules rules)
             throws UnusableValueException {
         List<ByteString> rows = decrypt(response.getPrevKvsList(), rules);

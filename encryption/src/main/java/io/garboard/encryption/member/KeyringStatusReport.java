@@ -137,7 +137,7 @@ final class KeyringStatusReport {
                 obstacles.add(member.name() + " has not purged them yet");
             }
         }
-        return obstacles;
+        return List.copyOf(obstacles);
     }
 
     private static String use(Keyring.Epoch epoch, Keyring keyring) {

@@ -76,6 +76,6 @@ record UnencryptedBackups(Catalog plain, Catalog encrypted) {
                     .filter(link -> names.contains(link.name()))
                     .forEach(link -> selected.add(link.name()));
         }
-        return selected;
+        return List.copyOf(selected);
     }
 }

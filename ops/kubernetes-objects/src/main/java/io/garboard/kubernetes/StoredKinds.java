@@ -34,7 +34,7 @@ import java.util.function.Supplier;
 
 /**
  * Looks up the protobuf descriptors of the kinds that kube-apiserver stores. They come from the Kubernetes client
- * library, whose message classes cannot be used here, because they are compiled against Protobuf 4.
+ * library.
  */
 final class StoredKinds {
     /** The {@code runtime.Unknown} message, which wraps every object that is stored as protobuf. */

@@ -139,7 +139,7 @@ final class AccessLog {
         if (value instanceof Long id) {
             return Long.toHexString(id);
         } else if (value instanceof Message message) {
-            return TextFormat.shortDebugString(message);
+            return TextFormat.printer().emittingSingleLine(true).printToString(message);
         }
         return value instanceof ByteString bytes ? bytes.toStringUtf8() : value.toString();
     }

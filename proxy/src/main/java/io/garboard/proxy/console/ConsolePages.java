@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
 public final class ConsolePages {
 
     private static final String PAGES = "io/garboard/console/web";
-    private static final String D3_HIERARCHY = "META-INF/resources/webjars/d3-hierarchy/3.1.2/dist";
+    private static final String D3_HIERARCHY = "META-INF/resources/webjars/d3-hierarchy/3.1.3/dist";
 
     private static final Logger LOG = LoggerFactory.getLogger(ConsolePages.class);
     private static final Pattern CHANGES =

@@ -46,7 +46,7 @@ record PeerEndpoint(String url, boolean isTls, @Nullable String host, SocketAddr
             for (InetAddress address : InetAddress.getAllByName(host)) {
                 found.add(new PeerEndpoint(url, isTls, name, new InetSocketAddress(address, parsed.port())));
             }
-            return found;
+            return List.copyOf(found);
         } catch (UnknownHostException e) {
             throw new CompletionException(new UnknownHostException(
                     "cannot resolve " + e.getMessage() + "; check the peer URL, /etc/hosts and DNS"));

@@ -206,6 +206,7 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
      * Returns whether the connection may be evicted: it has not spoken HTTP yet, or is unused. Unused connections with
      * a client certificate are exempt, and so are those of gRPC clients, which would only reconnect in a storm.
      */
+    @SuppressWarnings("ReferenceEquality") // NONE is a sentinel
     boolean isIdle() {
         OpenStreams open = streams;
         boolean isGrpc = open != null && rules.service() != FrameService.NONE;

@@ -73,6 +73,7 @@ final class MessageReaderTest {
         }
     }
 
+    @SuppressWarnings("ReferenceEquality") // an uncompressed message is sent as the same array
     private void readsWhatWasWritten(long seed) throws IOException {
         SplittableRandom random = new SplittableRandom(seed);
         MessageReader reader = new MessageReader(allocator, MAX_BYTES, new Codec.Gzip());

@@ -219,6 +219,7 @@ final class HashKv {
         }
 
         /** Hashes or skips the next row. {@code kept} matters only if {@link #needsKeptCheck} is true. */
+        @SuppressWarnings("ReferenceEquality") // IDENTITY is a sentinel
         void add(byte[] key, KeyValueRow.Buffer row, boolean kept) throws UnreadableRowException {
             long main = Revision.mainOf(key);
             boolean leftOut = main > revision

@@ -125,6 +125,7 @@ abstract sealed class IndexNode {
         }
 
         @Override
+        @SuppressWarnings("ReferenceEquality") // an edit is a token with nothing but its identity
         IndexNode editable(Object newEdit) {
             return edit == newEdit
                     ? this
@@ -221,6 +222,7 @@ abstract sealed class IndexNode {
         }
 
         @Override
+        @SuppressWarnings("ReferenceEquality") // an edit is a token with nothing but its identity
         IndexNode editable(Object newEdit) {
             return edit == newEdit ? this : new Branch(newEdit, this);
         }

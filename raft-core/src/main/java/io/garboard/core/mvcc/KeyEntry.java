@@ -53,6 +53,7 @@ final class KeyEntry {
         return (long[]) REVISIONS.getAcquire(this);
     }
 
+    @SuppressWarnings("ReferenceEquality") // detects whether the list was replaced
     void append(long main, long sub, boolean tombstone) {
         long[] list = revisions;
         long[] appended = RevisionList.append(list, main, sub, tombstone);

@@ -80,6 +80,7 @@ public final class KeyRange implements Comparable<KeyRange> {
     }
 
     /** Compares two range ends. Null means unbounded, and sorts last. */
+    @SuppressWarnings("ReferenceEquality") // compares references only if one is null
     public static int compareEnds(byte @Nullable [] a, byte @Nullable [] b) {
         if (a == null || b == null) {
             return a == b ? 0 : a == null ? 1 : -1;

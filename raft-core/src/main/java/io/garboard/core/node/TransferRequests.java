@@ -161,8 +161,8 @@ final class TransferRequests {
         return core.progress().stream()
                 .filter(member -> !member.isLearner())
                 .max(Comparator.comparing(MemberProgress::recentlyActive)
-                        .thenComparing(MemberProgress::matchIndex)
-                        .thenComparing(MemberProgress::memberId))
+                        .thenComparingLong(MemberProgress::matchIndex)
+                        .thenComparingLong(MemberProgress::memberId))
                 .filter(member -> core.transferLeadership(member.memberId(), LeadershipMove.SHUTDOWN))
                 .isPresent();
     }

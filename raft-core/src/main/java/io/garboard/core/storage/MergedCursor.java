@@ -112,6 +112,7 @@ final class MergedCursor implements RowCursor {
         }
 
         /** Returns whether the current row is a deletion marker. Does not read the value. */
+        @SuppressWarnings("ReferenceEquality") // DELETED is a sentinel, unlike any empty value
         default boolean isDeleted() {
             return false;
         }
@@ -187,6 +188,7 @@ final class MergedCursor implements RowCursor {
         }
 
         @Override
+        @SuppressWarnings("ReferenceEquality") // DELETED is a sentinel, unlike any empty value
         public boolean isDeleted() {
             return value == PendingRows.DELETED;
         }

@@ -256,6 +256,7 @@ final class PendingRows {
         }
 
         /** Returns all writes and the applied position as one batch. Of two writes to a key, the newer comes last. */
+        @SuppressWarnings("ReferenceEquality") // DELETED is a sentinel, unlike any empty value
         WriteBatch toWriteBatch() {
             WriteBatch batch = new WriteBatch();
             for (Table table : Tables.ALL) {

@@ -33,6 +33,7 @@ public final class RowReader implements AutoCloseable {
     }
 
     /** Returns the value of {@code key}, which the caller must not modify, or null if there is no such row. */
+    @SuppressWarnings("ReferenceEquality") // DELETED is a sentinel, unlike any empty value
     public byte @Nullable [] get(Table table, byte[] key) throws StorageException {
         byte[] value = pendingValue(table, key);
         if (value != null) {
@@ -51,6 +52,7 @@ public final class RowReader implements AutoCloseable {
         return null;
     }
 
+    @SuppressWarnings("ReferenceEquality") // DELETED is a sentinel, unlike any empty value
     private static boolean put(byte[] value, ValueTarget target) {
         if (value == PendingRows.DELETED) {
             return false;

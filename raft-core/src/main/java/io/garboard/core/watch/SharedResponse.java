@@ -148,7 +148,7 @@ final class SharedResponse {
             bytes += eventBytes;
         }
         parts.add(part(from, count(), false));
-        return parts;
+        return List.copyOf(parts);
     }
 
     private SharedResponse part(int from, int to, boolean fragment) {

@@ -153,7 +153,7 @@ class KeyIndexTest {
                 keys.add(key);
             }
         });
-        return keys;
+        return List.copyOf(keys);
     }
 
     private static byte[] bytes(String key) {

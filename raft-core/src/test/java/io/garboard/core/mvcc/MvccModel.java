@@ -117,9 +117,9 @@ final class MvccModel {
     private static Comparator<KeyValue> order(SortTarget target) {
         return switch (target) {
             case KEY -> Comparator.comparing(KeyValue::getKey, KEYS);
-            case VERSION -> Comparator.comparing(KeyValue::getVersion);
-            case CREATE -> Comparator.comparing(KeyValue::getCreateRevision);
-            case MOD -> Comparator.comparing(KeyValue::getModRevision);
+            case VERSION -> Comparator.comparingLong(KeyValue::getVersion);
+            case CREATE -> Comparator.comparingLong(KeyValue::getCreateRevision);
+            case MOD -> Comparator.comparingLong(KeyValue::getModRevision);
             case VALUE -> Comparator.comparing(KeyValue::getValue, KEYS);
             case UNRECOGNIZED -> throw new IllegalArgumentException();
         };

@@ -78,6 +78,7 @@ public final class InMemoryStorage implements StateMachineStorage {
         commits.incrementAndGet();
     }
 
+    @SuppressWarnings("ReferenceEquality") // detects whether the table has been copied
     private NavigableMap<byte[], byte[]> own(List<NavigableMap<byte[], byte[]>> tables, Table table) {
         NavigableMap<byte[], byte[]> map = tables.get(table.id());
         if (map == committed.get(table.id())) {

@@ -53,7 +53,7 @@ class EventBatchTest {
             part.addEvents(event);
         }
         parts.add(part.setFragment(false).build());
-        return parts;
+        return List.copyOf(parts);
     }
 
     @Test

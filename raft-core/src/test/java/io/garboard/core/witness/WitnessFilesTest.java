@@ -31,6 +31,7 @@ class WitnessFilesTest {
         final TreeMap<String, byte[]> files = new TreeMap<>();
 
         @Override
+        @SuppressWarnings("ReferenceEquality") // OTHER_KEY is a sentinel
         public InputStream open(String name) throws IOException {
             if (files.get(name) == OTHER_KEY) {
                 throw new IOException("it needs another key");

@@ -1,6 +1,7 @@
 package io.garboard.server.config;
 
 import io.garboard.server.flags.FlagValues;
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -126,7 +127,7 @@ public record LoggingConfig(
             // etcd's JSON parser matches keys in any case.
             Map<String, Object> fields = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
             map.forEach((key, value) -> fields.put(String.valueOf(key), value));
-            return fields;
+            return Collections.unmodifiableMap(fields);
         }
         throw new ConfigException("invalid log rotation config: expected a mapping of keys to values");
     }

@@ -64,6 +64,7 @@ record PluginContext(ClassLoader loader) {
         Thread.currentThread().setContextClassLoader(before);
     }
 
+    @SuppressWarnings("ReferenceEquality") // a proxy equals only itself
     <T> T wrap(Class<T> spi, Object target) {
         boolean isBackend = spi.getPackage().equals(ReadView.class.getPackage());
         return spi.cast(Proxy.newProxyInstance(loader, new Class<?>[] {spi}, (proxy, method, arguments) -> {

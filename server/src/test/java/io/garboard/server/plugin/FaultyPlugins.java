@@ -29,6 +29,7 @@ final class FaultyPlugins {
             "local");
 
     /** A plug-in's class loader sees only the SPI and the JDK, so it finds its delegate among the system properties. */
+    @SuppressWarnings("InlineFormatString") // a whole class, which would bury its one use
     private static final String SOURCE = """
             public class Faulty%1$s implements %2$s {
                 private final %2$s delegate = (%2$s) System.getProperties().get("%2$s");

@@ -152,6 +152,7 @@ class ExternalMembershipTest {
     }
 
     @Test
+    @SuppressWarnings("ReferenceEquality") // each start has a new life
     void membersThatHaveStoppedForDifferentListsRestoreNothing() {
         run(1, () -> {
             ClusterGoal.Restore setting = backUp();

@@ -114,7 +114,7 @@ final class ManagedStore {
                 rejected.add(setting);
             }
 
-            /** No volume returns here: LastCopyTest has that. */
+            // No volume returns here: LastCopyTest has that.
             @Override
             public Waiting superseded() throws IOException {
                 if (failing) {

@@ -41,6 +41,7 @@ final class Schedule {
     }
 
     /** Forgets what somebody had planned: in a run of hours, thousands of dead members would be kept by it. */
+    @SuppressWarnings("ReferenceEquality") // an owner is known by its identity
     void drop(Object owner) {
         queue.removeIf(due -> due.owner == owner);
     }

@@ -75,7 +75,7 @@ public final class Overviews {
     public static OverviewResponse combine(List<OverviewResponse> responses) {
         List<OverviewResponse> bestFirst = responses.stream()
                 .sorted(Comparator.comparing(OverviewResponse::getPartial)
-                        .thenComparing(response -> -reached(response).count()))
+                        .thenComparingLong(response -> -reached(response).count()))
                 .toList();
         OverviewResponse best = bestFirst.get(0);
         List<MemberOverview> members = new ArrayList<>(best.getMembersList());

@@ -129,7 +129,7 @@ public final class Cascade {
                     deletions.add(new Deletion(key, past.revision(), null));
                 }
             }
-            return deletions;
+            return List.copyOf(deletions);
         }
         // Outside a namespace, only later deletions of encrypted objects can be part of its own.
         Stream<Deletion> outside = around.deletions().stream()

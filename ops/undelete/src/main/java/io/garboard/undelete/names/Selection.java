@@ -108,6 +108,6 @@ public record Selection(
             }
             key = cluster.firstKey(range.after(seen), revision);
         }
-        return ranges;
+        return List.copyOf(ranges);
     }
 }

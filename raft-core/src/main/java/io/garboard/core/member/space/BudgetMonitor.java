@@ -222,6 +222,6 @@ final class BudgetMonitor {
                 || (!prefix.isEmpty() && !kubernetes.contains(prefix.concat(ByteString.copyFromUtf8("/"))))) {
             refusals.add(new WriteRefusal(cause, "", prefix.toStringUtf8(), "", "", budget.isExhausted(true)));
         }
-        return refusals;
+        return List.copyOf(refusals);
     }
 }

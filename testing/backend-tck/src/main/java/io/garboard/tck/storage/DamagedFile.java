@@ -18,7 +18,7 @@ record DamagedFile(Path path) {
     static DamagedFile largestIn(Path directory) throws IOException {
         try (Stream<Path> files = Files.list(directory)) {
             return new DamagedFile(files.filter(file -> !file.endsWith(EngineMarker.FILE_NAME))
-                    .max(Comparator.comparing(file -> file.toFile().length()))
+                    .max(Comparator.comparingLong(file -> file.toFile().length()))
                     .orElseThrow(() -> new AssertionError("no data file in " + directory)));
         }
     }

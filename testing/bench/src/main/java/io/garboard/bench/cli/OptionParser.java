@@ -211,7 +211,7 @@ final class OptionParser {
         for (String name : workloads) {
             require(known.contains(name), "unknown workload " + name + " (expected: " + String.join(", ", known) + ")");
         }
-        return workloads;
+        return List.copyOf(workloads);
     }
 
     private static void atLeast(int smallest, String flag, int value) {

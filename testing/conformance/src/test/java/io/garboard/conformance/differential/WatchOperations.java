@@ -141,7 +141,7 @@ final class WatchOperations {
             request.addFiltersValue(random.nextInt(2));
         }
         if (random.nextInt(20) == 0) {
-            request.addFiltersValue(0).addFiltersValue(1);
+            request.addFilters(WatchCreateRequest.FilterType.NOPUT).addFilters(WatchCreateRequest.FilterType.NODELETE);
         }
         return request;
     }

@@ -61,7 +61,7 @@ public enum ServerKind {
                         ? GarboardCommand.withLimits(limits)
                         : GarboardCommand.ofJar(release, limits.jvmOptions()));
         command.addAll(this == PROXY ? List.of("proxy") : List.of("server", "--backend", backend()));
-        return command;
+        return List.copyOf(command);
     }
 
     private String backend() {
