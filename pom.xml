@@ -109,6 +109,8 @@
 
     <!-- Generated Protobuf builders fall through their cases. Error Prone checks that in the other code. -->
     <javac.lint>all,-processing,-serial,-classfile,-options,-fallthrough</javac.lint>
+    <!-- The protobuf plug-in compares only file times, and would keep the messages of another protoc. -->
+    <javaOutputDirectory>${project.build.directory}/generated-sources/protobuf/java-${protobuf.version}</javaOutputDirectory>
 
     <!-- Extra JVM flags for tests: empty on JDK 17, filled by the jdk24+ profile. -->
     <test.jvm.flags></test.jvm.flags>
@@ -657,9 +659,9 @@
                 </bannedDependencies>
                 <bannedDependencies>
                   <excludes>
-                    <exclude>com.google.protobuf:protobuf-java:(,3.25.5)</exclude>
+                    <exclude>com.google.protobuf:protobuf-java:(,4.28.2)</exclude>
                   </excludes>
-                  <message>Protobuf before 3.25.5 overflows the stack on nested groups (CVE-2024-7254): raise protobuf.version.</message>
+                  <message>Protobuf before 4.28.2 overflows the stack on nested groups (CVE-2024-7254): raise protobuf.version.</message>
                 </bannedDependencies>
               </rules>
             </configuration>
