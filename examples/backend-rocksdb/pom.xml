@@ -96,7 +96,7 @@
   </build>
 
   <profiles>
-    <!-- Formatting and static analysis. Needs the flags in Garboard's .mvn/jvm.config. -->
+    <!-- Formatting and static analysis. Needs JDK 25, and the flags in Garboard's .mvn/jvm.config. -->
     <profile>
       <id>checks</id>
       <build>
