@@ -238,10 +238,10 @@ public final class ClusterProcesses implements AutoCloseable {
     public void awaitBackup() {
         double now = System.currentTimeMillis() / 1e3;
         double[] saved = {0};
-        // Backups run at a low priority, so on a busy machine they take minutes to catch up with a writing client.
         Await.until(
-                Duration.ofMinutes(10),
-                () -> "the backups end " + Math.round(now - saved[0]) + " s before the wait began\n" + logTails(),
+                Duration.ofMinutes(3),
+                () -> "the leader's backups end at second " + (long) saved[0] + ", not after " + (long) now + "\n"
+                        + logTails(),
                 () -> {
                     saved[0] = new ServerMetrics(leader()).value("garboard_backup_saved_timestamp_seconds");
                     return saved[0] > now;
