@@ -63,6 +63,10 @@ final class Lease {
         return new ArrayList<>(keys);
     }
 
+    synchronized int keyCount() {
+        return keys.size();
+    }
+
     synchronized byte @Nullable [] keyFrom(byte[] key) {
         return keys.ceiling(key);
     }

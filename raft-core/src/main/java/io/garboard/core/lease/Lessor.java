@@ -267,8 +267,14 @@ public final class Lessor implements LeaseRegistry {
         return new LeaseStatus(id, lease.ttlSeconds, remaining, withKeys ? lease.keyStrings() : List.of());
     }
 
+    /** Returns the number of keys that are attached to the lease; 0 if there is no such lease. */
+    public int keyCount(long id) {
+        Lease lease = table.get(id);
+        return lease == null ? 0 : lease.keyCount();
+    }
+
     /** Returns all lease ids, sorted by expiry on the leader and by id on other members. */
-    public List<Long> leases() {
+    public long[] leases() {
         record Due(long id, long leftNanos) {}
         long now = nanoClock.getAsLong();
         boolean primary = isPrimary();
@@ -277,7 +283,7 @@ public final class Lessor implements LeaseRegistry {
             due.add(new Due(lease.id, primary ? times.expiryAfter(lease, now) : 0));
         }
         due.sort(Comparator.comparingLong(Due::leftNanos).thenComparingLong(Due::id));
-        return due.stream().map(Due::id).toList();
+        return due.stream().mapToLong(Due::id).toArray();
     }
 
     /** Returns the estimated heap size of all leases and their key sets. */

@@ -96,6 +96,12 @@ public final class ResponseBudget {
         }
     }
 
+    /** Charges for a response whose size is known in advance, and returns whether it may be built. */
+    public boolean reserve(long bytes) {
+        take(bytes);
+        return !exceeded;
+    }
+
     private void take(long bytes) {
         remainingBytes -= bytes;
         if (remainingBytes < 0 && !exceeded) {

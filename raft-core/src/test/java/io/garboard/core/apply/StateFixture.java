@@ -56,6 +56,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /** One member's state without a node: commands come from the test, everything else is stepped in one thread. */
@@ -229,7 +230,7 @@ final class StateFixture {
                 }
             }
         }
-        for (long id : lessor.leases().stream().sorted().toList()) {
+        for (long id : LongStream.of(lessor.leases()).sorted().toArray()) {
             LeaseStatus lease = Objects.requireNonNull(lessor.timeToLive(id, true));
             picture.append(id + " " + lease.grantedTtlSeconds() + " "
                     + lease.keys().stream().map(ByteString::toStringUtf8).toList() + "\n");

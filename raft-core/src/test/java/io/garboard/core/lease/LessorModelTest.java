@@ -268,7 +268,7 @@ class LessorModelTest {
         }
 
         private void checkLeases() {
-            List<Long> ids = lessor.leases();
+            List<Long> ids = LongStream.of(lessor.leases()).boxed().toList();
             assertThat(ids).containsExactlyInAnyOrderElementsOf(model.keySet());
             if (primary) {
                 assertThat(ids).isSortedAccordingTo(Comparator.comparingLong(id -> lease(id).expiry));

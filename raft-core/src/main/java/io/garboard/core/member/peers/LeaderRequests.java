@@ -183,6 +183,11 @@ public final class LeaderRequests implements AutoCloseable {
             }
         }
 
+        @Override
+        public void execute(Runnable task) {
+            callback.execute(task);
+        }
+
         private boolean end() {
             open.remove(this);
             return ended.compareAndSet(false, true);

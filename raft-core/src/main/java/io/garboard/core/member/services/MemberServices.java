@@ -66,7 +66,7 @@ public final class MemberServices {
         commits = new CommitMonitor(node, config.node(), network, state.members(), scheduler);
         compactions = new Compactions(proposals, state, network, scheduler, self);
         kv = new RaftKvService(proposals, space.writes, reads, compactions, state);
-        lease = new RaftLeaseService(proposals, space.writes, leaderRequests, state);
+        lease = new RaftLeaseService(proposals, space.writes, reads, leaderRequests, state);
         maintenance = new RaftMaintenanceService(
                 proposals,
                 reads,

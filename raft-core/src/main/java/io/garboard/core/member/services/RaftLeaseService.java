@@ -14,6 +14,8 @@ import io.garboard.core.member.space.WriteAdmission;
 import io.garboard.core.member.state.MemberState;
 import io.garboard.core.member.state.Proposals;
 import io.garboard.core.mvcc.MvccStore;
+import io.garboard.core.mvcc.ResponseBudget;
+import io.garboard.core.mvcc.Result;
 import io.garboard.core.peer.wire.LeaseRenewRequest;
 import io.garboard.core.peer.wire.PeerLeaseTimeToLiveRequest;
 import io.garboard.core.peer.wire.PeerLeaseTimeToLiveResponse;
@@ -45,8 +47,15 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RaftLeaseService implements LeaseService {
 
+    /** The heap that one lease takes in a list of leases: its id, its message and its list slot. */
+    private static final long LISTED_LEASE_BYTES = 56;
+
+    /** The heap that one key takes in a list of a lease's keys: its wrapper and its list slots. Its bytes are shared. */
+    private static final long LISTED_KEY_BYTES = 40;
+
     private final Proposals proposals;
     private final WriteAdmission writes;
+    private final ReadThreads reads;
     private final LeaderRequests leader;
     private final LeadershipCheck leadershipCheck;
     private final Lessor lessor;
@@ -54,9 +63,11 @@ public final class RaftLeaseService implements LeaseService {
     private final Headers headers;
     private final Authorization authorization;
 
-    RaftLeaseService(Proposals proposals, WriteAdmission writes, LeaderRequests leader, MemberState state) {
+    RaftLeaseService(
+            Proposals proposals, WriteAdmission writes, ReadThreads reads, LeaderRequests leader, MemberState state) {
         this.proposals = proposals;
         this.writes = writes;
+        this.reads = reads;
         this.leader = leader;
         this.leadershipCheck = new LeadershipCheck(proposals);
         this.lessor = state.lessor();
@@ -202,39 +213,18 @@ public final class RaftLeaseService implements LeaseService {
                         PeerRequest.newBuilder().setLeaseTimeToLive(peerRequest).build(),
                         PeerResponse::getLeaseTimeToLive,
                         attempt -> timeToLive(context, peerRequest, attempt)),
-                new Permitted(
-                        context,
-                        callback.map(found -> LeaseTimeToLiveResponse.newBuilder()
+                callback.then(found -> {
+                    if (!refuses(
+                            authorization.refuses(context, rights -> rights.read(found.getKeysList())), callback)) {
+                        callback.succeed(LeaseTimeToLiveResponse.newBuilder()
                                 .setHeader(header())
                                 .setID(request.getID())
                                 .setTTL(found.getTtlSeconds())
                                 .setGrantedTTL(found.getGrantedTtlSeconds())
                                 .addAllKeys(found.getKeysList())
-                                .build())));
-    }
-
-    /** Forwards a response only if the caller may read its keys. */
-    private final class Permitted implements ResponseCallback<PeerLeaseTimeToLiveResponse> {
-
-        private final RequestContext context;
-        private final ResponseCallback<PeerLeaseTimeToLiveResponse> callback;
-
-        Permitted(RequestContext context, ResponseCallback<PeerLeaseTimeToLiveResponse> callback) {
-            this.context = context;
-            this.callback = callback;
-        }
-
-        @Override
-        public void succeed(PeerLeaseTimeToLiveResponse found) {
-            if (!refuses(authorization.refuses(context, rights -> rights.read(found.getKeysList())), callback)) {
-                callback.succeed(found);
-            }
-        }
-
-        @Override
-        public void fail(EtcdError error) {
-            callback.fail(error);
-        }
+                                .build());
+                    }
+                }));
     }
 
     /** Reads the local lessor after a read index. As in etcd, fails with LEADER_CHANGED if it is not the primary. */
@@ -244,16 +234,19 @@ public final class RaftLeaseService implements LeaseService {
             ResponseCallback<PeerLeaseTimeToLiveResponse> callback) {
         proposals.readIndex(callback, () -> {
             // A lease may have a million keys, so wait until the connection has room for a large response.
-            if (!context.room().isFree(peerRequest.getKeys(), () -> timeToLive(context, peerRequest, callback))) {
-                return;
-            }
-            PeerLeaseTimeToLiveResponse found = find(peerRequest);
-            if (lessor.isPrimary()) {
-                callback.succeed(found);
-            } else {
-                callback.fail(EtcdError.LEADER_CHANGED);
+            if (context.room().isFree(peerRequest.getKeys(), () -> timeToLive(context, peerRequest, callback))) {
+                reads.readAndRespond(budget -> findAsPrimary(peerRequest, budget), callback);
             }
         });
+    }
+
+    private Result<PeerLeaseTimeToLiveResponse> findAsPrimary(
+            PeerLeaseTimeToLiveRequest peerRequest, ResponseBudget budget) {
+        if (peerRequest.getKeys() && !budget.reserve(lessor.keyCount(peerRequest.getId()) * LISTED_KEY_BYTES)) {
+            return Result.failed(EtcdError.TOO_MANY_REQUESTS);
+        }
+        PeerLeaseTimeToLiveResponse found = find(peerRequest);
+        return lessor.isPrimary() ? Result.of(found) : Result.failed(EtcdError.LEADER_CHANGED);
     }
 
     private PeerLeaseTimeToLiveResponse find(PeerLeaseTimeToLiveRequest peerRequest) {
@@ -272,27 +265,33 @@ public final class RaftLeaseService implements LeaseService {
     public void leases(
             RequestContext context, LeaseLeasesRequest request, ResponseCallback<LeaseLeasesResponse> callback) {
         proposals.readIndex(callback, () -> {
-            if (!context.room().isFree(true, () -> leases(context, request, callback))) {
-                return;
+            if (context.room().isFree(true, () -> leases(context, request, callback))) {
+                reads.readAndRespond(budget -> list(context, budget), callback);
             }
-            List<Long> ids = lessor.leases();
-            if (refuses(authorization.refuses(context, rights -> list(rights, ids)), callback)) {
-                return;
-            }
-            LeaseLeasesResponse.Builder response =
-                    LeaseLeasesResponse.newBuilder().setHeader(header());
-            for (long id : ids) {
-                response.addLeases(io.garboard.etcd.rpc.LeaseStatus.newBuilder().setID(id));
-            }
-            callback.succeed(response.build());
         });
     }
 
+    private Result<LeaseLeasesResponse> list(RequestContext context, ResponseBudget budget) {
+        if (!budget.reserve(lessor.size() * LISTED_LEASE_BYTES)) {
+            return Result.failed(EtcdError.TOO_MANY_REQUESTS);
+        }
+        long[] ids = lessor.leases();
+        EtcdError refusal = authorization.refuses(context, rights -> list(rights, ids));
+        if (refusal != null) {
+            return Result.failed(refusal);
+        }
+        LeaseLeasesResponse.Builder response = LeaseLeasesResponse.newBuilder().setHeader(header());
+        for (long id : ids) {
+            response.addLeases(io.garboard.etcd.rpc.LeaseStatus.newBuilder().setID(id));
+        }
+        return Result.of(response.build());
+    }
+
     /** As in etcd, listing leases requires read permission on all of their keys. */
-    private static @Nullable EtcdError list(CallerRights rights, List<Long> ids) {
+    private static @Nullable EtcdError list(CallerRights rights, long[] ids) {
         EtcdError refusal = rights.authenticated();
-        for (int i = 0; i < ids.size() && refusal == null; i++) {
-            refusal = rights.readKeysOf(ids.get(i));
+        for (int i = 0; i < ids.length && refusal == null; i++) {
+            refusal = rights.readKeysOf(ids[i]);
         }
         return refusal;
     }
