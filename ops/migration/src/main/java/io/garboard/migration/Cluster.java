@@ -46,13 +46,15 @@ public record Cluster(String name, Member member, RequestContext context) {
         void call(RequestContext context, Q request, ResponseCallback<T> callback);
     }
 
-    /** Sends an idempotent request. Retries a limited number of times on UNAVAILABLE, as during a leader change. */
+    /** Sends an idempotent request. Retries a limited number of times during a leader change or an overload. */
     <Q, T> T send(Method<Q, T> method, Q request) throws IOException {
         for (int attempt = 0; ; attempt++) {
             try {
                 return Responses.await(callback -> method.call(context, request, callback));
             } catch (RefusedException e) {
-                if (e.error().code() != GrpcCode.UNAVAILABLE || attempt == ATTEMPTS_MAX) {
+                boolean isTransient =
+                        e.error().code() == GrpcCode.UNAVAILABLE || e.error() == EtcdError.TOO_MANY_REQUESTS;
+                if (!isTransient || attempt == ATTEMPTS_MAX) {
                     throw e;
                 }
                 LockSupport.parkNanos(PAUSE_NANOS);

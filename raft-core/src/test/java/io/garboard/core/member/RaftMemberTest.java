@@ -18,7 +18,6 @@ import io.garboard.core.mvcc.TestResponseBuffer;
 import io.garboard.core.node.NodeConfig;
 import io.garboard.core.quota.SpaceConfig;
 import io.garboard.core.service.MemberMetric;
-import io.garboard.core.service.ResponseCallback;
 import io.garboard.core.service.WatchStream;
 import io.garboard.core.storage.BufferLimits;
 import io.garboard.core.storage.InMemoryStorage;
@@ -31,13 +30,9 @@ import io.garboard.etcd.rpc.CompactionRequest;
 import io.garboard.etcd.rpc.DeleteRangeRequest;
 import io.garboard.etcd.rpc.HashKVRequest;
 import io.garboard.etcd.rpc.LeaseGrantRequest;
-import io.garboard.etcd.rpc.LeaseGrantResponse;
 import io.garboard.etcd.rpc.LeaseKeepAliveRequest;
-import io.garboard.etcd.rpc.LeaseLeasesRequest;
-import io.garboard.etcd.rpc.LeaseLeasesResponse;
 import io.garboard.etcd.rpc.LeaseRevokeRequest;
 import io.garboard.etcd.rpc.LeaseTimeToLiveRequest;
-import io.garboard.etcd.rpc.LeaseTimeToLiveResponse;
 import io.garboard.etcd.rpc.Member;
 import io.garboard.etcd.rpc.MemberListRequest;
 import io.garboard.etcd.rpc.PutRequest;
@@ -50,12 +45,8 @@ import io.garboard.etcd.wire.WatchResponse;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
-import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -246,7 +237,7 @@ class RaftMemberTest {
     @Test
     void aRevokedLeaseTakesItsKeysInOneRevision() throws Exception {
         open(-1);
-        long lease = Response.<LeaseGrantResponse>of(callback -> member.lease()
+        long lease = Response.<io.garboard.etcd.rpc.LeaseGrantResponse>of(callback -> member.lease()
                         .grant(
                                 INTERNAL,
                                 LeaseGrantRequest.newBuilder().setTTL(100).build(),
@@ -254,7 +245,7 @@ class RaftMemberTest {
                 .getID();
         put("l/1", "x", lease);
         put("l/2", "x", lease);
-        assertThat(Response.<LeaseTimeToLiveResponse>of(callback -> member.lease()
+        assertThat(Response.<io.garboard.etcd.rpc.LeaseTimeToLiveResponse>of(callback -> member.lease()
                                 .timeToLive(
                                         INTERNAL,
                                         LeaseTimeToLiveRequest.newBuilder()
@@ -283,75 +274,6 @@ class RaftMemberTest {
         assertThat(Response.<io.garboard.etcd.rpc.LeaseRevokeResponse>errorOf(
                         callback -> member.lease().revoke(INTERNAL, revoke, callback)))
                 .isEqualTo(EtcdError.LEASE_NOT_FOUND);
-    }
-
-    @Test
-    void unsentListsOfLeasesShareTheMemoryForResponses() throws Exception {
-        answerBytes = 64 << 10;
-        open(-1);
-        for (long id = 1; id <= 500; id++) {
-            grant(id);
-        }
-        LeaseLeasesResponse listed = afterUnsentResponsesFillTheMemory(
-                callback -> member.lease().leases(INTERNAL, LeaseLeasesRequest.getDefaultInstance(), callback));
-        assertThat(listed.getLeasesCount()).isEqualTo(500);
-    }
-
-    @Test
-    void unsentListsOfALeasesKeysShareTheMemoryForResponses() throws Exception {
-        answerBytes = 64 << 10;
-        open(-1);
-        grant(1);
-        for (int i = 0; i < 500; i++) {
-            put("l/" + i, "x", 1);
-        }
-        LeaseTimeToLiveRequest request =
-                LeaseTimeToLiveRequest.newBuilder().setID(1).setKeys(true).build();
-        LeaseTimeToLiveResponse listed =
-                afterUnsentResponsesFillTheMemory(callback -> member.lease().timeToLive(INTERNAL, request, callback));
-        assertThat(listed.getKeysCount()).isEqualTo(500);
-    }
-
-    private void grant(long id) {
-        LeaseGrantRequest request =
-                LeaseGrantRequest.newBuilder().setID(id).setTTL(100_000).build();
-        Response.<LeaseGrantResponse>of(callback -> member.lease().grant(INTERNAL, request, callback));
-    }
-
-    /** Repeats a request for a stalled event loop until it is refused. Then resumes the loop, and asks once more. */
-    private static <T> T afterUnsentResponsesFillTheMemory(Consumer<ResponseCallback<T>> request) throws Exception {
-        BlockingQueue<Runnable> eventLoop = new LinkedBlockingQueue<>();
-        int unsent = 0;
-        Optional<EtcdError> refusal = Optional.empty();
-        while (unsent < 10 && (refusal = Response.refusalOf(queuingOn(eventLoop, request))).isEmpty()) {
-            unsent++;
-        }
-        assertThat(refusal).contains(EtcdError.TOO_MANY_REQUESTS);
-        assertThat(unsent).isPositive();
-        for (int i = 0; i < unsent; i++) {
-            eventLoop.poll(60, TimeUnit.SECONDS).run();
-        }
-        return Response.of(request);
-    }
-
-    private static <T> Consumer<ResponseCallback<T>> queuingOn(
-            BlockingQueue<Runnable> eventLoop, Consumer<ResponseCallback<T>> request) {
-        return outcome -> request.accept(new ResponseCallback<>() {
-            @Override
-            public void succeed(T response) {
-                outcome.succeed(response);
-            }
-
-            @Override
-            public void fail(EtcdError error) {
-                outcome.fail(error);
-            }
-
-            @Override
-            public void execute(Runnable task) {
-                eventLoop.add(task);
-            }
-        });
     }
 
     /** Which is told only by reading them. */

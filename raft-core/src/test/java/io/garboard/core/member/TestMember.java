@@ -67,6 +67,7 @@ final class TestMember {
 
     long catchUpEntries = 5_000;
     long quotaBytes = -1;
+    long responseBytes = 64 << 20;
     SpaceConfig space = SpaceConfig.DEFAULT;
     AutoCompaction compaction = AutoCompaction.off();
     CommandFormat commands = CommandFormat.CURRENT;
@@ -97,7 +98,7 @@ final class TestMember {
                 false,
                 quotaBytes,
                 1,
-                64 << 20,
+                responseBytes,
                 Duration.ofMillis(100),
                 NodeConfig.of(clusterId, id).withRetention(snapshotCount, catchUpEntries, 64 << 20),
                 LessorConfig.of(1000),

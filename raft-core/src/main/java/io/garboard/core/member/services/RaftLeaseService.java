@@ -39,6 +39,7 @@ import io.garboard.etcd.rpc.LeaseTimeToLiveRequest;
 import io.garboard.etcd.rpc.LeaseTimeToLiveResponse;
 import io.garboard.etcd.rpc.ResponseHeader;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -52,6 +53,9 @@ public final class RaftLeaseService implements LeaseService {
 
     /** The heap that one key takes in a list of a lease's keys: its wrapper and its list slots. Its bytes are shared. */
     private static final long LISTED_KEY_BYTES = 40;
+
+    /** The same for a key that came from the leader, which also has an array header. */
+    private static final long COPIED_KEY_BYTES = LISTED_KEY_BYTES + 16;
 
     private final Proposals proposals;
     private final WriteAdmission writes;
@@ -212,19 +216,34 @@ public final class RaftLeaseService implements LeaseService {
                 new LeaderRequests.Call<>(
                         PeerRequest.newBuilder().setLeaseTimeToLive(peerRequest).build(),
                         PeerResponse::getLeaseTimeToLive,
-                        attempt -> timeToLive(context, peerRequest, attempt)),
-                callback.then(found -> {
-                    if (!refuses(
-                            authorization.refuses(context, rights -> rights.read(found.getKeysList())), callback)) {
-                        callback.succeed(LeaseTimeToLiveResponse.newBuilder()
-                                .setHeader(header())
-                                .setID(request.getID())
-                                .setTTL(found.getTtlSeconds())
-                                .setGrantedTTL(found.getGrantedTtlSeconds())
-                                .addAllKeys(found.getKeysList())
-                                .build());
-                    }
-                }));
+                        attempt -> timeToLive(context, peerRequest, attempt),
+                        Set.of(EtcdError.TOO_MANY_REQUESTS)),
+                callback.then(
+                        found -> reads.readAndRespond(budget -> forClient(context, request, found, budget), callback)));
+    }
+
+    /** Converts the leader's response, if the caller may read its keys and there is memory to hold them. */
+    private Result<LeaseTimeToLiveResponse> forClient(
+            RequestContext context,
+            LeaseTimeToLiveRequest request,
+            PeerLeaseTimeToLiveResponse found,
+            ResponseBudget budget) {
+        EtcdError refusal = authorization.refuses(context, rights -> rights.read(found.getKeysList()));
+        if (refusal != null) {
+            return Result.failed(refusal);
+        }
+        // The leader has reserved the memory for its own list. A follower holds a copy, with the keys' bytes.
+        if (!lessor.isPrimary()
+                && !budget.reserve(found.getKeysCount() * COPIED_KEY_BYTES + found.getSerializedSize())) {
+            return Result.failed(EtcdError.TOO_MANY_REQUESTS);
+        }
+        return Result.of(LeaseTimeToLiveResponse.newBuilder()
+                .setHeader(header())
+                .setID(request.getID())
+                .setTTL(found.getTtlSeconds())
+                .setGrantedTTL(found.getGrantedTtlSeconds())
+                .addAllKeys(found.getKeysList())
+                .build());
     }
 
     /** Reads the local lessor after a read index. As in etcd, fails with LEADER_CHANGED if it is not the primary. */
