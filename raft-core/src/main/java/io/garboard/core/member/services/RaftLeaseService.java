@@ -217,7 +217,7 @@ public final class RaftLeaseService implements LeaseService {
                         PeerRequest.newBuilder().setLeaseTimeToLive(peerRequest).build(),
                         PeerResponse::getLeaseTimeToLive,
                         attempt -> timeToLive(context, peerRequest, attempt),
-                        Set.of(EtcdError.TOO_MANY_REQUESTS)),
+                        request.getKeys() ? Set.of(EtcdError.TOO_MANY_REQUESTS) : Set.of()),
                 callback.then(
                         found -> reads.readAndRespond(budget -> forClient(context, request, found, budget), callback)));
     }
