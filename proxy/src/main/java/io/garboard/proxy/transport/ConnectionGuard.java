@@ -86,7 +86,6 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
 
     private @Nullable KeepaliveMonitor keepaliveMonitor;
     private @Nullable BandwidthPings bandwidthPings;
-    private @Nullable Future<?> deadline;
     private boolean closing;
     private boolean hasRead;
     private boolean unflushed;
@@ -166,14 +165,13 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
     private void start() {
         client.attach(channel);
         connections.add(this);
+        Future<?> deadline = channel.eventLoop()
+                .schedule(this::closeUnlessEstablished, connections.limits().establishMillis(), TimeUnit.MILLISECONDS);
+        // The listener comes last, because it runs at once if the connection was refused.
         var unused = channel.closeFuture().addListener(future -> {
             connections.remove(this);
-            if (deadline != null) {
-                deadline.cancel(false);
-            }
+            deadline.cancel(false);
         });
-        deadline = channel.eventLoop()
-                .schedule(this::closeUnlessEstablished, connections.limits().establishMillis(), TimeUnit.MILLISECONDS);
     }
 
     // ---- eviction and shutdown ----

@@ -93,15 +93,8 @@ final class ConnectionGuardTest {
     @Test
     void aWaitingReadResumesAfterTheSocketHasDrained() {
         FastThreadLocal.removeAll();
-        SequentialChannel channel = new SequentialChannel(UnpooledByteBufAllocator.DEFAULT);
         OpenConnections connections = new OpenConnections(new ConnectionLimits(10, 20_000, 128 << 10, 64 << 20));
-        ChannelInboundHandlerAdapter detection = new ChannelInboundHandlerAdapter() {};
-        channel.pipeline().addLast(detection);
-        ConnectionGuard.install(
-                channel.pipeline(),
-                new ArmeriaPipeline(SslHandler.class, SslHandler.class, detection.getClass()),
-                new ConnectionGuard.Rules(PingPolicy.Pace.ofClients(0), Keepalive.DEFAULT, 100, FrameService.NONE),
-                connections);
+        SequentialChannel channel = connect(connections);
         ClientConnection client = ClientConnection.of(channel, () -> new Caller("", "", Set.of()));
         AtomicBoolean resumed = new AtomicBoolean();
 
@@ -116,5 +109,33 @@ final class ConnectionGuardTest {
         assertThat(client.heldBytes()).isZero();
         assertThat(resumed).isTrue();
         channel.finishAndReleaseAll();
+    }
+
+    /** A timer would keep the connection on the heap, outside the budget, however fast clients reconnect. */
+    @Test
+    void aRefusedConnectionLeavesNoTimer() {
+        OpenConnections connections = new OpenConnections(ConnectionLimits.DEFAULT.withMaxConnections(1));
+        SequentialChannel busy = connect(connections);
+        busy.pipeline().get(ConnectionGuard.class).http1Requests(1);
+
+        SequentialChannel refused = connect(connections);
+
+        assertThat(refused.isOpen()).isFalse();
+        assertThat(refused.runScheduledPendingTasks())
+                .as("nanoseconds until the next timer")
+                .isEqualTo(-1);
+        busy.finishAndReleaseAll();
+    }
+
+    private static SequentialChannel connect(OpenConnections connections) {
+        SequentialChannel channel = new SequentialChannel(UnpooledByteBufAllocator.DEFAULT);
+        ChannelInboundHandlerAdapter detection = new ChannelInboundHandlerAdapter() {};
+        channel.pipeline().addLast(detection);
+        ConnectionGuard.install(
+                channel.pipeline(),
+                new ArmeriaPipeline(SslHandler.class, SslHandler.class, detection.getClass()),
+                new ConnectionGuard.Rules(PingPolicy.Pace.ofClients(0), Keepalive.DEFAULT, 100, FrameService.NONE),
+                connections);
+        return channel;
     }
 }
