@@ -240,9 +240,11 @@ final class HubStream implements WatchStream {
         }
 
         private boolean checkFull() {
+            // A waiting transport takes a response at once. Any other may have stalled, and would keep it queued.
+            boolean passesThrough = queue.isEmpty() && transportWaits;
             boolean full = size >= config.responsesMax()
                     || bytes >= config.responseBytesMax()
-                    || (!queue.isEmpty() && counters.isBacklogFull(config));
+                    || (!passesThrough && counters.isBacklogFull(config));
             refused |= full;
             return full;
         }
@@ -255,25 +257,29 @@ final class HubStream implements WatchStream {
                 next = queue.peek();
                 if (next == null) {
                     transportWaits = true;
-                    return null;
-                }
-                if (!next.isComplete(onReady)) {
+                } else {
                     mergeable.remove(next.watchId(), next);
-                    return null;
+                    if (!next.isComplete(onReady)) {
+                        return null;
+                    }
+                    queue.remove();
+                    size -= next.parts().size();
+                    bytes -= next.costBytes();
                 }
-                queue.remove();
-                mergeable.remove(next.watchId(), next);
-                size -= next.parts().size();
-                bytes -= next.costBytes();
                 if (queue.isEmpty()) {
                     last = null;
                 }
                 room = refused && size <= config.responsesMax() / 2 && bytes <= config.responseBytesMax() / 2;
                 refused &= !room;
             }
-            next.parts().forEach(this::release);
+            if (next != null) {
+                next.parts().forEach(this::release);
+            }
             if (room) {
                 schedule();
+            }
+            if (next == null) {
+                return null;
             }
             WatchResponse response = next.build();
             counters.events.add(response.getEventsCount());

@@ -1,5 +1,6 @@
 package io.garboard.core.watch;
 
+import io.garboard.core.task.HeapBudget;
 import io.garboard.core.task.HeapLimit;
 import java.time.Duration;
 
@@ -9,7 +10,7 @@ import java.time.Duration;
  *
  * @param responsesMax the capacity of one stream's response queue
  * @param responseBytesMax that queue's capacity in bytes; events shared by adjacent responses count once
- * @param allResponseBytesMax the total bytes in all response queues at which every non-empty one counts as full
+ * @param allResponseBytesMax the total bytes in all response queues at which each counts as full, unless its transport waits
  * @param publishedEventsMax the capacity, in events, of the queue from the apply loop; overflow is read from history
  * @param publishedBytesMax that queue's capacity in bytes
  * @param historyRevisionsMax the revisions of history read at once for unsynced watchers; 1,000 in etcd
@@ -42,10 +43,13 @@ public record WatchConfig(
 
     /** Returns limits scaled to this JVM's heap, with etcd's values where etcd has the same limit. */
     public static WatchConfig of(long fragmentBytes, Duration progressInterval) {
+        // Stalled streams keep their queues while keys and clients fill the heap. So the queues leave room for the
+        // responses that even a full heap admits.
+        long queuesBytes = HeapLimit.WATCH_RESPONSE_QUEUES.value();
         return new WatchConfig(
                 16_384,
                 4L << 20,
-                HeapLimit.WATCH_RESPONSE_QUEUES.value(),
+                Math.max(queuesBytes / 2, queuesBytes - HeapBudget.REQUEST_BYTES_MIN),
                 20_000,
                 HeapLimit.WATCH_PUBLISHED_EVENTS.value(),
                 1_000,
