@@ -144,8 +144,9 @@ final class HubStream implements WatchStream {
 
     /**
      * The bounded, ordered queue of responses for the transport. When it is full it refuses events, and their watchers
-     * resume from history once the transport has drained half of it. Responses to create and cancel requests are always
-     * accepted, since a stream's requests are not handled while the queue is full.
+     * resume from history once the transport has drained half of it or, while the limit of all queues is reached, asks
+     * for more. Responses to create and cancel requests are always accepted, since a stream's requests are not handled
+     * while the queue is full.
      *
      * <p>The watch loop adds responses, and the transport's thread removes them.
      */
@@ -240,7 +241,7 @@ final class HubStream implements WatchStream {
         }
 
         private boolean checkFull() {
-            // A waiting transport takes a response at once. Any other may have stalled, and would keep it queued.
+            // A transport that has not asked for more may have stalled, and would keep a response queued.
             boolean passesThrough = queue.isEmpty() && transportWaits;
             boolean full = size >= config.responsesMax()
                     || bytes >= config.responseBytesMax()

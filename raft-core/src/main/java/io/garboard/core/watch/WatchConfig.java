@@ -45,11 +45,14 @@ public record WatchConfig(
     public static WatchConfig of(long fragmentBytes, Duration progressInterval) {
         // Stalled streams keep their queues while keys and clients fill the heap. So the queues leave room for the
         // responses that even a full heap admits.
-        long queuesBytes = HeapLimit.WATCH_RESPONSE_QUEUES.value();
+        long shareBytes = HeapLimit.WATCH_RESPONSE_QUEUES.value();
+        long allBytes = Math.max(shareBytes / 2, shareBytes - HeapBudget.REQUEST_BYTES_MIN);
+        // One stalled stream must not slow down the others.
+        long streamBytes = Math.min(4L << 20, allBytes / 2);
         return new WatchConfig(
                 16_384,
-                4L << 20,
-                Math.max(queuesBytes / 2, queuesBytes - HeapBudget.REQUEST_BYTES_MIN),
+                streamBytes,
+                allBytes,
                 20_000,
                 HeapLimit.WATCH_PUBLISHED_EVENTS.value(),
                 1_000,
