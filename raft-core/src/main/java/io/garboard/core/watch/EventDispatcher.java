@@ -37,6 +37,7 @@ final class EventDispatcher {
     private final WatchConfig config;
     private final WatchCounters counters;
     private final WatchReads reads;
+    private final ExcessResponses excess;
     /** The watched ranges that contain at least one of the events being dispatched. */
     private final List<RangeWatchers> matched = new ArrayList<>();
 
@@ -57,6 +58,7 @@ final class EventDispatcher {
         this.fragmentBytes = config.fragmentBytes();
         this.config = config;
         this.counters = counters;
+        this.excess = new ExcessResponses(watchers, config, counters);
         this.revision = history.currentRevision();
     }
 
@@ -74,7 +76,7 @@ final class EventDispatcher {
                 dispatchMatched(headers.apply(revision));
             }
         } finally {
-            clearMatched();
+            endDispatch();
         }
     }
 
@@ -98,11 +100,12 @@ final class EventDispatcher {
         }
     }
 
-    private void clearMatched() {
+    private void endDispatch() {
         for (int i = 0; i < matched.size(); i++) {
             matched.get(i).events.clear();
         }
         matched.clear();
+        excess.trim();
     }
 
     private void dispatchMatched(ResponseHeader header) throws StorageException {
@@ -117,6 +120,9 @@ final class EventDispatcher {
     }
 
     private void sendNew(ResponseHeader header, Watcher watcher) throws StorageException {
+        if (postpones(watcher, revision)) {
+            return;
+        }
         SharedResponse response;
         try {
             // Fragmenting needs the exact size, so build in the background only what is too small to be fragmented.
@@ -132,11 +138,33 @@ final class EventDispatcher {
         }
         if (response.isTooLarge()) {
             cancelOversized(watcher, revision);
-        } else if (send(watcher, response)) {
+        } else if (send(watcher, revision, response)) {
             watcher.next = revision + 1;
         } else {
             watchers.block(watcher, revision);
         }
+    }
+
+    /**
+     * Leaves a watcher that wants prev_kv values to a later dispatch, and returns true, if there is no room for its
+     * response. Those values can be far larger than the events, so the room is checked before they are read.
+     */
+    private boolean postpones(Watcher watcher, long fromRevision) {
+        if (!Watcher.wantsPrevious(watcher.variant)) {
+            return false;
+        }
+        if (watcher.stream.responses.isFull()) {
+            watchers.block(watcher, fromRevision);
+            return true;
+        }
+        if (excess.admits(watcher)) {
+            return false;
+        }
+        // An unsynced watcher keeps its place in line.
+        if (watcher.isSynced()) {
+            watchers.unsync(watcher, fromRevision);
+        }
+        return true;
     }
 
     /**
@@ -170,15 +198,20 @@ final class EventDispatcher {
     }
 
     /** Queues the response, if it has events. Returns false, having queued nothing, if the stream's queue is full. */
-    private boolean send(Watcher watcher, SharedResponse response) {
+    private boolean send(Watcher watcher, long fromRevision, SharedResponse response) {
         if (response.count() == 0) {
             return true;
         }
+        boolean isExcess = counters.isBacklogFull(config);
+        long position = watcher.stream.responses.position();
         boolean sent = (watcher.fragment && response.sizeBytes() + ID_BYTES_MAX >= fragmentBytes)
                 ? sendFragments(watcher, response)
                 : watcher.stream.responses.offer(response, watcher.id);
         if (sent) {
             watcher.progressDue = false;
+            if (isExcess) {
+                excess.add(watcher, fromRevision, response, position);
+            }
         }
         return sent;
     }
@@ -210,20 +243,18 @@ final class EventDispatcher {
                 sendHistory(header, watcher, batch.lastRevision());
             }
         } finally {
-            clearMatched();
+            endDispatch();
         }
     }
 
     private void sendHistory(ResponseHeader header, Watcher watcher, long lastRevision) throws StorageException {
-        // Skip reading prev_kv values if the response queue is full: they can be far larger than the batch.
-        if (Watcher.wantsPrevious(watcher.variant) && watcher.stream.responses.isFull()) {
-            watchers.block(watcher, watcher.next);
+        if (postpones(watcher, watcher.next)) {
             return;
         }
         SharedResponse response = response(header, watcher.next, watcher);
         if (response.isTooLarge()) {
             cancelOversized(watcher, watcher.range.events.revisionFrom(watcher.next));
-        } else if (send(watcher, response)) {
+        } else if (send(watcher, watcher.next, response)) {
             continueFrom(watcher, response.nextRevision() == 0 ? lastRevision + 1 : response.nextRevision());
         } else {
             watchers.block(watcher, watcher.next);

@@ -171,6 +171,9 @@ final class HubStream implements WatchStream {
         /** The number of queued responses, counting each part of a merged response. */
         private int size;
 
+        /** The number of responses ever queued. Confined to the watch loop. */
+        private long position;
+
         private long bytes;
         private @Nullable SharedResponse last;
         private boolean transportWaits = true;
@@ -230,9 +233,33 @@ final class HubStream implements WatchStream {
             }
             target.add(response, cost);
             size++;
+            position++;
             bytes += cost;
             counters.pendingBytes.addAndGet(OVERHEAD_BYTES + (response.retain() ? response.sizeBytes() : 0));
             counters.pendingEvents.add(response.count());
+        }
+
+        /** Returns the position that the next queued response will have. */
+        long position() {
+            return position;
+        }
+
+        /** Returns whether the queue has all responses from position {@code start} up to {@code end}, and no other. */
+        synchronized boolean holdsOnly(long start, long end) {
+            return !closed && position == end && size == end - start;
+        }
+
+        /**
+         * Discards these responses if the queue {@link #holdsOnly} them: a later progress notification would overtake
+         * their events. The stream is then scheduled again when its transport asks for more.
+         */
+        synchronized boolean withdraw(long start, long end) {
+            if (!holdsOnly(start, end)) {
+                return false;
+            }
+            clear();
+            refused = true;
+            return true;
         }
 
         /** Returns whether the queue is full. If so, the stream is scheduled again when there is room. */
@@ -292,7 +319,6 @@ final class HubStream implements WatchStream {
             counters.pendingEvents.add(-response.count());
         }
 
-        /** Discards all queued responses. Call only after the stream is closed. */
         private synchronized void clear() {
             for (QueuedResponse waiting : queue) {
                 waiting.parts().forEach(this::release);

@@ -6,7 +6,7 @@ import java.time.Duration;
 
 /**
  * The limits of a {@link WatchHub}. Events take at most the memory of the queue from the apply loop, one batch of
- * history, and all response queues, each of which may exceed its limit by one response.
+ * history, all response queues, and a few {@link ExcessResponses}.
  *
  * @param responsesMax the capacity of one stream's response queue
  * @param responseBytesMax that queue's capacity in bytes; events shared by adjacent responses count once

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A watcher is <i>synced</i> while it gets events as they are published. It becomes <i>unsynced</i> when it starts
  * in the past, when its stream's response queue is full, or when the queue from the apply loop overflows. It then reads
- * from history until it has caught up. Every event goes into its stream's queue exactly once, whole revisions at a
+ * from history until it has caught up. Every event reaches its stream's transport exactly once, whole revisions at a
  * time, in order.
  */
 public final class WatchHub implements WatchService {

@@ -31,9 +31,18 @@ class WatchHubModelTest {
 
     @Test
     void every_watcher_gets_exactly_its_events() {
+        runSeeds(Run.TINY);
+    }
+
+    @Test
+    void also_when_responses_are_withdrawn() {
+        runSeeds(Run.CROWDED);
+    }
+
+    private void runSeeds(WatchConfig config) {
         int[] seen = new int[3];
         Seeds.forEach(getClass(), SEEDS, seed -> {
-            Run run = new Run(seed);
+            Run run = new Run(seed, config);
             run.go();
             seen[0] += run.sum(stream -> stream.events);
             seen[1] += run.sum(stream -> stream.compactions);
@@ -51,8 +60,8 @@ class WatchHubModelTest {
     @Test
     void the_same_seed_gives_the_same_responses() {
         Seeds.forEach(getClass(), 10, seed -> {
-            Run once = new Run(seed);
-            Run twice = new Run(seed);
+            Run once = new Run(seed, Run.TINY);
+            Run twice = new Run(seed, Run.TINY);
             once.go();
             twice.go();
             assertThat(once.log()).isEqualTo(twice.log());
@@ -63,6 +72,10 @@ class WatchHubModelTest {
         private static final WatchConfig TINY =
                 new WatchConfig(4, 700, 4_000, 6, 900, 3, 300, 40, 4_000, 1 << 20, 1 << 20, 180, Duration.ofMillis(50));
 
+        /** One response fills all queues, and each further one displaces the one before it. */
+        private static final WatchConfig CROWDED =
+                new WatchConfig(4, 50, 100, 6, 900, 3, 300, 40, 4_000, 1 << 20, 1 << 20, 180, Duration.ofMillis(50));
+
         private final SplittableRandom random;
         private final FakeHistory history = new FakeHistory();
         private final List<RevisionEvents> unpublished = new ArrayList<>();
@@ -72,12 +85,12 @@ class WatchHubModelTest {
         private long nanos = Long.MAX_VALUE - 200_000_000; // the clock wraps on the way
         private boolean quiet;
 
-        Run(long seed) {
+        Run(long seed, WatchConfig config) {
             random = new SplittableRandom(seed);
             SplittableRandom jitter = random.split();
             history.failWhen(() -> !quiet && random.nextInt(20) == 0);
             hub = new WatchHub(
-                    TINY,
+                    config,
                     HeapBudget.unlimited(),
                     history,
                     revision -> ResponseHeader.newBuilder()

@@ -18,6 +18,7 @@ import io.garboard.etcd.wire.WatchResponse;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -70,6 +71,95 @@ class WatchHubTest {
 
     private RevisionEvents put(String key, String value) {
         return history.write(Map.of(key, value));
+    }
+
+    private static WatchConfig withQueueBytes(long streamBytes, long allBytes) {
+        return new WatchConfig(
+                100,
+                streamBytes,
+                allBytes,
+                100,
+                1 << 20,
+                100,
+                1 << 20,
+                100,
+                1 << 20,
+                1 << 20,
+                1 << 20,
+                1 << 20,
+                Duration.ofHours(1));
+    }
+
+    /** Returns a stream that has one watcher, and whose transport waits. */
+    private static WatchStream idleStream(WatchHub hub, WatchCreateRequest.Builder watch) {
+        WatchStream stream = hub.open(INTERNAL, () -> {});
+        stream.create(watch.build());
+        settle(hub);
+        assertThat(drain(stream)).hasSize(1);
+        return stream;
+    }
+
+    @Test
+    void idle_streams_that_stall_hold_bounded_memory_and_lose_nothing() {
+        WatchHub hub = hub(withQueueBytes(15_000, 30_000));
+        List<WatchStream> streams = new ArrayList<>();
+        for (int i = 0; i < 50; i++) {
+            streams.add(idleStream(hub, watch("k" + i)));
+        }
+        for (int i = 0; i < streams.size(); i++) {
+            hub.publish(List.of(put("k" + i, "v".repeat(10_000))));
+            settle(hub);
+            // Three responses reach the limit, and two a queue's capacity.
+            assertThat(hub.counters().pendingBytes()).isLessThan(6 * 10_000);
+        }
+
+        for (int i = 0; i < streams.size(); i++) {
+            List<WatchResponse> received = drain(streams.get(i));
+            settle(hub);
+            received.addAll(drain(streams.get(i)));
+            assertThat(received).extracting(WatchResponse::getEventsCount).containsExactly(1);
+        }
+        assertThat(hub.counters().slowWatchers()).isZero();
+    }
+
+    @Test
+    void one_deletion_for_many_streams_reads_few_previous_values_at_a_time() {
+        Map<String, @Nullable String> deletions = new LinkedHashMap<>();
+        for (int i = 0; i < 50; i++) {
+            put("k" + i, "v".repeat(10_000));
+            deletions.put("k" + i, null);
+        }
+        WatchHub hub = hub(withQueueBytes(15_000, 30_000));
+        List<WatchStream> streams = deletions.keySet().stream()
+                .map(key -> idleStream(hub, watch(key).setPrevKv(true)))
+                .toList();
+        AtomicInteger rowsRead = new AtomicInteger();
+        history.beforeRow = revision -> rowsRead.incrementAndGet();
+
+        hub.publish(List.of(history.write(deletions)));
+        List<WatchResponse> received = new ArrayList<>();
+        for (int steps = 0; received.size() < streams.size(); steps++) {
+            assertThat(steps).isLessThan(1_000);
+            hub.step();
+            // A step dispatches the new revision, and one batch of history.
+            assertThat(rowsRead.getAndSet(0)).isLessThanOrEqualTo(3 + 2 + 2);
+            streams.forEach(stream -> received.addAll(drain(stream)));
+        }
+        assertThat(received).hasSize(streams.size()).allMatch(response -> response.getSerializedSize() > 10_000);
+    }
+
+    @Test
+    void an_event_for_many_streams_is_not_withdrawn_while_the_queues_are_full() {
+        WatchHub hub = hub(withQueueBytes(5_000, 10_000));
+        idleStream(hub, watch("stalled"));
+        List<WatchStream> streams = new ArrayList<>();
+        for (int i = 0; i < 50; i++) {
+            streams.add(idleStream(hub, watch("shared")));
+        }
+        hub.publish(List.of(put("stalled", "v".repeat(10_000)), put("shared", "v".repeat(10_000))));
+        settle(hub);
+
+        assertThat(streams).allSatisfy(stream -> assertThat(drain(stream)).hasSize(1));
     }
 
     @Test

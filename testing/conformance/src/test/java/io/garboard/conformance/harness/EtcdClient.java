@@ -34,6 +34,11 @@ public final class EtcdClient implements AutoCloseable {
         channel = builder.build();
     }
 
+    /** With HTTP/2's initial flow-control window, so that a stream that is not read leaves its responses in the server. */
+    public static EtcdClient withSmallWindow(int port) {
+        return new EtcdClient(builder(port).flowControlWindow(65_535));
+    }
+
     /** Over mutual TLS, with the certificate that was signed for {@code name}. */
     public static EtcdClient overTls(int port, Certificates certificates, String name) {
         try {

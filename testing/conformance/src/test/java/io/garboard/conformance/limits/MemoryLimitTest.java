@@ -31,7 +31,9 @@ import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
+import io.grpc.StatusException;
 import io.grpc.StatusRuntimeException;
+import io.grpc.stub.BlockingClientCall;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -43,6 +45,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.UUID;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -132,6 +135,82 @@ class MemoryLimitTest {
                 Insist.on(() -> client.kv().compact(compaction(client, 0)));
                 Insist.on(() -> client.kv().put(put(REPORTS + "a/new", 100)));
             }
+        }
+    }
+
+    @Test
+    void pausedStreamsOnDifferentLargeKeysLoseNoEvent() throws Exception {
+        ExecutorService readers = Executors.newCachedThreadPool();
+        try (ServerProcess server = launch();
+                EtcdClient writer = server.connect();
+                EtcdClient paused = EtcdClient.withSmallWindow(server.clientPort())) {
+            List<KeyWatch> watches = new ArrayList<>();
+            for (int i = 0; i < 100; i++) {
+                watches.add(new KeyWatch(paused, REPORTS + i));
+            }
+            // The client takes the first event of each stream unasked.
+            for (int valueBytes : List.of(1, 1_000_000)) {
+                for (KeyWatch watch : watches) {
+                    var written = Insist.on(() -> {
+                        assertThat(server.epitaph()).isEmpty();
+                        return writer.kv().put(put(watch.key, valueBytes));
+                    });
+                    watch.written.add(written.getHeader().getRevision());
+                }
+            }
+            long deleted = writer.kv().deleteRange(deleteReports()).getHeader().getRevision();
+            watches.forEach(watch -> watch.written.add(deleted));
+
+            // The streams share their connection's memory, so all must be read at once.
+            for (Future<Void> reader : readers.invokeAll(watches)) {
+                assertThat(server.epitaph()).isEmpty();
+                reader.get();
+            }
+        } finally {
+            readers.shutdownNow();
+        }
+    }
+
+    /** A stream with one watcher, which is read only once it is called. It then expects the written revisions. */
+    private static final class KeyWatch implements Callable<Void> {
+        final String key;
+        final List<Long> written = new ArrayList<>();
+        private final EtcdClient client;
+        private BlockingClientCall<WatchRequest, WatchResponse> stream;
+
+        KeyWatch(EtcdClient client, String key) throws Exception {
+            this.client = client;
+            this.key = key;
+            open(0);
+            assertThat(stream.read(3, TimeUnit.MINUTES).getCreated()).isTrue();
+        }
+
+        private void open(long revision) throws Exception {
+            stream = WatchGrpc.newBlockingV2Stub(client.channel()).watch();
+            stream.write(WatchRequest.newBuilder()
+                    .setCreateRequest(WatchCreateRequest.newBuilder()
+                            .setKey(bytes(key))
+                            .setPrevKv(true)
+                            .setStartRevision(revision))
+                    .build());
+        }
+
+        @Override
+        public Void call() throws Exception {
+            List<Long> received = new ArrayList<>();
+            while (received.size() < written.size()) {
+                try {
+                    for (var event : stream.read(3, TimeUnit.MINUTES).getEventsList()) {
+                        received.add(event.getKv().getModRevision());
+                    }
+                } catch (StatusException e) {
+                    // The member resets a stream that has stalled for seconds. etcd's Go client resumes it too.
+                    assertThat(e.getStatus().getCode()).isEqualTo(Status.Code.INTERNAL);
+                    open(written.get(received.size()));
+                }
+            }
+            assertThat(received).isEqualTo(written);
+            return null;
         }
     }
 

@@ -1,0 +1,90 @@
+package io.garboard.core.watch;
+
+import java.util.ArrayDeque;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.Set;
+
+/**
+ * Bounds the responses that are queued beyond the limit of all response queues. A stream whose transport waits gets
+ * such a response, so that stalled streams do not stop it. But its transport may turn out to have no room. So only the
+ * newest of these responses stay queued: older ones are withdrawn, and their watchers read them from history once
+ * their transport asks again. Confined to the watch loop.
+ */
+final class ExcessResponses {
+
+    /** Makes small responses count towards the next sweep, which bounds the number of entries. */
+    private static final int ENTRY_BYTES = 1 << 10;
+
+    /**
+     * A response whose events start at {@code fromRevision}, and its positions in its stream's queue. It has several if
+     * it is fragmented.
+     */
+    private record Entry(Watcher watcher, long fromRevision, SharedResponse response, long start, long end) {}
+
+    private final WatcherGroup watchers;
+    private final WatchConfig config;
+    private final WatchCounters counters;
+    private final ArrayDeque<Entry> newestFirst = new ArrayDeque<>();
+    private long bytesSinceSweep;
+    private long bytesOfDispatch;
+
+    ExcessResponses(WatcherGroup watchers, WatchConfig config, WatchCounters counters) {
+        this.watchers = watchers;
+        this.config = config;
+        this.counters = counters;
+    }
+
+    /**
+     * Returns whether the current dispatch may build a response for this watcher. It may add about one queue's
+     * capacity, and then only serves the range that it is at, whose watchers share their responses.
+     */
+    boolean admits(Watcher watcher) {
+        return bytesOfDispatch < config.responseBytesMax()
+                || newestFirst.getFirst().watcher.range.equals(watcher.range);
+    }
+
+    /** Records the response that has just been queued for the watcher, at the queue's position {@code start}. */
+    void add(Watcher watcher, long fromRevision, SharedResponse response, long start) {
+        newestFirst.push(new Entry(watcher, fromRevision, response, start, watcher.stream.responses.position()));
+        bytesOfDispatch += response.sizeBytes();
+        bytesSinceSweep += ENTRY_BYTES + response.sizeBytes();
+    }
+
+    /**
+     * Withdraws all but the newest responses, of about one queue's capacity. Call only between dispatches, since it
+     * moves watchers back to earlier revisions.
+     */
+    void trim() {
+        bytesOfDispatch = 0;
+        if (newestFirst.isEmpty()) {
+            return;
+        }
+        if (!counters.isBacklogFull(config)) {
+            newestFirst.clear();
+            bytesSinceSweep = 0;
+        } else if (bytesSinceSweep >= config.responseBytesMax() / 4) {
+            sweep();
+            bytesSinceSweep = 0;
+        }
+    }
+
+    private void sweep() {
+        Set<SharedResponse> kept = new HashSet<>();
+        long keptBytes = 0;
+        for (Iterator<Entry> entries = newestFirst.iterator(); entries.hasNext(); ) {
+            Entry entry = entries.next();
+            HubStream.ResponseQueue queue = entry.watcher.stream.responses;
+            if (!queue.holdsOnly(entry.start, entry.end)) {
+                entries.remove();
+            } else if (keptBytes < config.responseBytesMax() || kept.contains(entry.response)) {
+                keptBytes += kept.add(entry.response) ? entry.response.sizeBytes() : 0;
+            } else {
+                entries.remove();
+                if (queue.withdraw(entry.start, entry.end)) {
+                    watchers.block(entry.watcher, entry.fromRevision);
+                }
+            }
+        }
+    }
+}
