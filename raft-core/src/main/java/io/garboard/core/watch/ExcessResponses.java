@@ -1,9 +1,11 @@
 package io.garboard.core.watch;
 
+import io.garboard.core.watch.WatcherGroup.RangeWatchers;
 import java.util.ArrayDeque;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Bounds the responses that are queued beyond the limit of all response queues. A stream whose transport waits gets
@@ -29,6 +31,9 @@ final class ExcessResponses {
     private long bytesSinceSweep;
     private long bytesOfDispatch;
 
+    /** The range at which the current dispatch has used up its share, or null if it has not. */
+    private @Nullable RangeWatchers lastRange;
+
     ExcessResponses(WatcherGroup watchers, WatchConfig config, WatchCounters counters) {
         this.watchers = watchers;
         this.config = config;
@@ -36,18 +41,22 @@ final class ExcessResponses {
     }
 
     /**
-     * Returns whether the current dispatch may build a response for this watcher. It may add about one queue's
+     * Returns whether the current dispatch may read previous values for this watcher. It may add about one queue's
      * capacity, and then only serves the range that it is at, whose watchers share their responses.
      */
     boolean admits(Watcher watcher) {
-        return bytesOfDispatch < config.responseBytesMax()
-                || newestFirst.getFirst().watcher.range.equals(watcher.range);
+        return lastRange == null || lastRange.equals(watcher.range);
     }
 
     /** Records the response that has just been queued for the watcher, at the queue's position {@code start}. */
     void add(Watcher watcher, long fromRevision, SharedResponse response, long start) {
+        if (newestFirst.isEmpty() || !newestFirst.getFirst().response.equals(response)) {
+            bytesOfDispatch += response.sizeBytes();
+        }
+        if (lastRange == null && bytesOfDispatch >= config.responseBytesMax()) {
+            lastRange = watcher.range;
+        }
         newestFirst.push(new Entry(watcher, fromRevision, response, start, watcher.stream.responses.position()));
-        bytesOfDispatch += response.sizeBytes();
         bytesSinceSweep += ENTRY_BYTES + response.sizeBytes();
     }
 
@@ -57,6 +66,7 @@ final class ExcessResponses {
      */
     void trim() {
         bytesOfDispatch = 0;
+        lastRange = null;
         if (newestFirst.isEmpty()) {
             return;
         }

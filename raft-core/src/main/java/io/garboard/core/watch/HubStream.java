@@ -148,7 +148,7 @@ final class HubStream implements WatchStream {
      * for more. Responses to create and cancel requests are always accepted, since a stream's requests are not handled
      * while the queue is full.
      *
-     * <p>The watch loop adds responses, and the transport's thread removes them.
+     * <p>The watch loop adds responses, and may {@link #withdraw} them. The transport's thread takes them.
      */
     final class ResponseQueue {
 

@@ -28,9 +28,9 @@ import org.jspecify.annotations.Nullable;
  * watch loop, or to a test that steps the hub itself. The hub uses only the clock that it is given.
  *
  * <p>A watcher is <i>synced</i> while it gets events as they are published. It becomes <i>unsynced</i> when it starts
- * in the past, when its stream's response queue is full, or when the queue from the apply loop overflows. It then reads
- * from history until it has caught up. Every event reaches its stream's transport exactly once, whole revisions at a
- * time, in order.
+ * in the past, when the response queues have no room for its events, or when the queue from the apply loop overflows.
+ * It then reads from history until it has caught up. Every event reaches its stream's transport exactly once, whole
+ * revisions at a time, in order.
  */
 public final class WatchHub implements WatchService {
 

@@ -36,14 +36,20 @@ class WatchHubModelTest {
 
     @Test
     void also_when_responses_are_withdrawn() {
-        runSeeds(Run.CROWDED);
+        int withdrawals = runSeeds(Run.CROWDED);
+        if (Long.getLong("seed") == null) {
+            assertThat(withdrawals).isGreaterThan(20);
+        }
     }
 
-    private void runSeeds(WatchConfig config) {
+    /** Returns the number of steps that were seen to withdraw a response. */
+    private int runSeeds(WatchConfig config) {
+        int[] withdrawals = new int[1];
         int[] seen = new int[3];
         Seeds.forEach(getClass(), SEEDS, seed -> {
             Run run = new Run(seed, config);
             run.go();
+            withdrawals[0] += run.withdrawals;
             seen[0] += run.sum(stream -> stream.events);
             seen[1] += run.sum(stream -> stream.compactions);
             seen[2] += run.sum(stream -> stream.progresses);
@@ -55,6 +61,7 @@ class WatchHubModelTest {
                         .isGreaterThan(1_000);
             }
         }
+        return withdrawals[0];
     }
 
     @Test
@@ -84,6 +91,7 @@ class WatchHubModelTest {
         private final WatchHub hub;
         private long nanos = Long.MAX_VALUE - 200_000_000; // the clock wraps on the way
         private boolean quiet;
+        private int withdrawals;
 
         Run(long seed, WatchConfig config) {
             random = new SplittableRandom(seed);
@@ -157,7 +165,9 @@ class WatchHubModelTest {
             } else if (dice < 45) {
                 publish(random.nextInt(unpublished.size() + 1));
             } else if (dice < 65) {
+                long queued = hub.counters().pendingEvents();
                 hub.step();
+                withdrawals += hub.counters().pendingEvents() < queued ? 1 : 0;
             } else if (dice < 67) {
                 open();
             } else if (dice < 74) {

@@ -100,7 +100,7 @@ class WatchHubTest {
     }
 
     @Test
-    void idle_streams_that_stall_hold_bounded_memory_and_lose_nothing() {
+    void idle_streams_that_stall_hold_bounded_memory_and_lose_nothing() throws InvalidProtocolBufferException {
         WatchHub hub = hub(withQueueBytes(15_000, 30_000));
         List<WatchStream> streams = new ArrayList<>();
         for (int i = 0; i < 50; i++) {
@@ -118,6 +118,8 @@ class WatchHubTest {
             settle(hub);
             received.addAll(drain(streams.get(i)));
             assertThat(received).extracting(WatchResponse::getEventsCount).containsExactly(1);
+            assertThat(Event.parseFrom(received.get(0).getEvents(0)).getKv().getModRevision())
+                    .isEqualTo(i + 2);
         }
         assertThat(hub.counters().slowWatchers()).isZero();
     }
@@ -133,6 +135,8 @@ class WatchHubTest {
         List<WatchStream> streams = deletions.keySet().stream()
                 .map(key -> idleStream(hub, watch(key).setPrevKv(true)))
                 .toList();
+        // These get their small responses first, and must not open the way for the large ones.
+        deletions.keySet().forEach(key -> idleStream(hub, watch(key)));
         AtomicInteger rowsRead = new AtomicInteger();
         history.beforeRow = revision -> rowsRead.incrementAndGet();
 
