@@ -343,11 +343,20 @@ class WatchHubTest {
 
     @Test
     void a_reader_that_never_reads_costs_bounded_memory_and_loses_nothing() {
+        stallAndResume(false);
+    }
+
+    @Test
+    void a_reader_of_previous_values_that_never_reads_loses_nothing_either() {
+        stallAndResume(true);
+    }
+
+    private void stallAndResume(boolean previous) {
         WatchHub hub = hub(WatchConfig.DEFAULT);
         List<WatchStream> streams = new ArrayList<>();
         for (int i = 0; i < 20; i++) {
             WatchStream stream = hub.open(INTERNAL, () -> {});
-            stream.create(watch("a").setPrevKv(true).build());
+            stream.create(watch("a").setPrevKv(previous).build());
             streams.add(stream);
         }
         settle(hub);
@@ -357,7 +366,7 @@ class WatchHubTest {
             hub.step();
         }
         WatchConfig config = WatchConfig.DEFAULT;
-        long eventBytes = 4_100;
+        long eventBytes = previous ? 4_100 : 2_050;
         assertThat(hub.counters().pendingEvents() * eventBytes)
                 .isLessThanOrEqualTo(streams.size() * (config.responseBytesMax() + eventBytes));
         assertThat(hub.counters().slowWatchers()).isEqualTo(20);
