@@ -46,6 +46,16 @@ final class EventBatch {
         return events.size() == 1;
     }
 
+    /** Returns whether any event passes the filters of a watcher of this {@code variant}. */
+    boolean hasEventFor(int variant) {
+        for (int i = 0; i < events.size(); i++) {
+            if (Watcher.wants(variant, events.get(i))) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     void clear() {
         events.clear();
         suffixes.clear();

@@ -150,7 +150,7 @@ final class EventDispatcher {
      * response. Those values can be far larger than the events, so the room is checked before they are read.
      */
     private boolean postpones(Watcher watcher, long fromRevision) {
-        if (!Watcher.wantsPrevious(watcher.variant)) {
+        if (!Watcher.wantsPrevious(watcher.variant) || !watcher.range.events.hasEventFor(watcher.variant)) {
             return false;
         }
         if (watcher.stream.responses.isFull()) {

@@ -153,6 +153,18 @@ class WatchHubTest {
     }
 
     @Test
+    void a_stalled_watcher_does_not_fall_behind_on_events_that_it_filters() {
+        put("a", "v".repeat(10_000));
+        WatchHub hub = hub(withQueueBytes(5_000, 10_000));
+        idleStream(hub, watch("a").setPrevKv(true).addFilters(WatchCreateRequest.FilterType.NOPUT));
+        hub.publish(List.of(history.write(Collections.singletonMap("a", null)), put("a", "1")));
+        settle(hub);
+
+        assertThat(hub.counters().pendingBytes()).isGreaterThan(10_000);
+        assertThat(hub.counters().slowWatchers()).isZero();
+    }
+
+    @Test
     void an_event_for_many_streams_is_not_withdrawn_while_the_queues_are_full() {
         WatchHub hub = hub(withQueueBytes(5_000, 10_000));
         idleStream(hub, watch("stalled"));
