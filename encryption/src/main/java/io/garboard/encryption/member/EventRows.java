@@ -30,7 +30,6 @@ final class EventRows {
     private final KvService decrypting;
     private final Supplier<KeyPrefixes> everEncrypted;
     private final Runnable onReady;
-    private final KeyValueRow view = new KeyValueRow();
 
     /** The reads for the current event, by revision. */
     private final Map<Long, CompletableFuture<RangeResponse>> reads = new HashMap<>();
@@ -48,6 +47,8 @@ final class EventRows {
     @SuppressWarnings("ReferenceEquality") // identity shows that nothing was decrypted
     @Nullable
     ByteString decrypt(ByteString row, EncryptionRules rules) throws UnusableValueException {
+        // As a field, the view would keep the last event of every stream in memory.
+        KeyValueRow view = new KeyValueRow();
         try {
             ByteString plain = EncryptedKv.decrypt(row, view, rules);
             boolean mayBeCiphertext = plain == row
@@ -69,6 +70,7 @@ final class EventRows {
      */
     @Nullable
     ByteString readAgain(ByteString eventRow, int age) throws UnusableValueException {
+        KeyValueRow view = new KeyValueRow();
         view.read(eventRow);
         long revision = view.modRevision() - age;
         ByteString key = ByteString.copyFrom(view.key());
