@@ -188,6 +188,28 @@ final class WatchOverGrpcTest {
     }
 
     @Test
+    void aReaderThatNeverReadsTakesAllFragmentsOfOneResponse() throws Exception {
+        try (RawHttp2 deaf = new RawHttp2(proxy.url().port())) {
+            deaf.call(1, "/etcdserverpb.Watch/Watch");
+            deaf.message(1, CREATE.toByteArray(), false);
+            deaf.flush();
+            Eventually.holds("the watch is open", () -> !proxy.member.watch.streams.isEmpty());
+            FakeWatch.Stream stream = proxy.member.watch.streams.get(0);
+            Eventually.holds("the watcher is created", () -> stream.polled() == 1);
+            // The lock keeps the transport away until two responses of ten fragments are queued.
+            synchronized (stream) {
+                for (int i = 1; i <= 20; i++) {
+                    stream.push(io.garboard.etcd.wire.WatchResponse.newBuilder()
+                            .addEvents(ByteString.copyFrom(new byte[100_000]))
+                            .setFragment(i % 10 != 0)
+                            .build());
+                }
+            }
+            Eventually.holds("only the second response waits", () -> stream.waiting() == 10);
+        }
+    }
+
+    @Test
     void drainingEndsWatchesAndRefusesNewCalls() throws Exception {
         Collected<WatchResponse> responses = new Collected<>();
         watch.watch(responses).onNext(CREATE);

@@ -35,6 +35,11 @@ public abstract class ForwardingWatchStream implements WatchStream {
     }
 
     @Override
+    public boolean holdsFragments() {
+        return stream.holdsFragments();
+    }
+
+    @Override
     public @Nullable EtcdError ended() {
         return stream.ended();
     }

@@ -65,6 +65,11 @@ final class WatchExchange extends PolledExchange<WatchRequest, WatchResponse> {
     }
 
     @Override
+    protected boolean holdsRest() {
+        return stream != null && stream.holdsFragments();
+    }
+
+    @Override
     protected void awakened() {
         if (requestsPaused && stream != null && stream.acceptsRequests()) {
             requestsPaused = false;

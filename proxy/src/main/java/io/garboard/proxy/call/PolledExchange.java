@@ -34,6 +34,11 @@ public abstract class PolledExchange<I extends MessageLite, O extends MessageLit
     /** Returns the status to end the stream with, or null to continue. Called before and after each write. */
     protected abstract @Nullable Status ending();
 
+    /** Returns whether the next response is the rest of the last one. Both then go into one write, however large. */
+    protected boolean holdsRest() {
+        return false;
+    }
+
     /** Called on the event loop after {@link #schedulePump}, even if the transport is not writable. */
     protected void awakened() {}
 
@@ -93,7 +98,7 @@ public abstract class PolledExchange<I extends MessageLite, O extends MessageLit
     private void sendBatch(O first) {
         long startNanos = System.nanoTime();
         long bytes = first.getSerializedSize();
-        O next = bytes < WRITE_BYTES ? poll() : null;
+        O next = pollIntoWrite(1, bytes);
         if (next == null) {
             send(first);
             sent(first, System.nanoTime() - startNanos);
@@ -104,13 +109,18 @@ public abstract class PolledExchange<I extends MessageLite, O extends MessageLit
         while (next != null) {
             responses.add(next);
             bytes += next.getSerializedSize();
-            next = bytes < WRITE_BYTES && responses.size() < MAX_MESSAGES ? poll() : null;
+            next = pollIntoWrite(responses.size(), bytes);
         }
         send(responses);
         long eachNanos = (System.nanoTime() - startNanos) / responses.size();
         for (O response : responses) {
             sent(response, eachNanos);
         }
+    }
+
+    /** Returns the next response if it belongs into a write that has this many messages and bytes so far. */
+    private @Nullable O pollIntoWrite(int messages, long bytes) {
+        return (bytes < WRITE_BYTES && messages < MAX_MESSAGES) || holdsRest() ? poll() : null;
     }
 
     @Override

@@ -51,6 +51,7 @@ public final class FakeWatch implements WatchService {
         private final List<Long> watchers = new CopyOnWriteArrayList<>();
         private long nextId;
         private long polled;
+        private boolean tookFragment;
         private volatile @Nullable EtcdError end;
 
         Stream(Runnable onReady) {
@@ -141,7 +142,13 @@ public final class FakeWatch implements WatchService {
             }
             WatchResponse response = mailbox.poll();
             polled += response == null ? 0 : 1;
+            tookFragment = response != null && response.getFragment();
             return response;
+        }
+
+        @Override
+        public synchronized boolean holdsFragments() {
+            return tookFragment && !mailbox.isEmpty();
         }
 
         @Override

@@ -98,7 +98,8 @@ final class EventBatch {
 
     /**
      * Returns a placeholder response for one new revision, whose {@code prev_kv} values are read in the background.
-     * Returns null if no value has to be read, or if the response may exceed {@code bytesMax}.
+     * Returns null if no value has to be read, if the response may exceed {@code bytesMax}, or if there is no room for
+     * another background read.
      */
     @Nullable
     SharedResponse deferred(ResponseHeader header, int variant, long bytesMax, WatchReads reads)
@@ -108,7 +109,7 @@ final class EventBatch {
         }
         SharedResponse known = deferred[variant];
         if (known != null || whole[variant] != null) {
-            return known != null && known.sizeBytes() < bytesMax ? known : null;
+            return known;
         }
         List<EncodedEvent> wanted = new ArrayList<>(events.size());
         long bytes = HEADER_BYTES_MAX;
@@ -124,8 +125,10 @@ final class EventBatch {
             return null;
         }
         EncodedEvent only = wanted.size() == 1 ? wanted.get(0) : null;
-        SharedResponse response =
-                only != null && only.deferred != null ? only.deferred : read(header, wanted, (int) bytes, reads);
+        SharedResponse response = only == null ? null : only.deferred;
+        if (response == null && reads.hasRoom()) {
+            response = read(header, wanted, (int) bytes, reads);
+        }
         if (only != null) {
             only.deferred = response;
         }
@@ -140,7 +143,7 @@ final class EventBatch {
         if (lane == null) {
             lane = reads.new Lane();
         }
-        lane.submit(() -> {
+        lane.submit(response, () -> {
             WatchResponse.Builder complete = WatchResponse.newBuilder().setHeader(header);
             for (EncodedEvent event : wanted) {
                 complete.addEvents(event.encode(event.previousRow(compactedRevision)));

@@ -27,13 +27,9 @@ final class EventDispatcher {
 
     private static final Logger LOG = LoggerFactory.getLogger(EventDispatcher.class);
 
-    /** The maximum encoded size of a response's watch id field. */
-    private static final int ID_BYTES_MAX = 11;
-
     private final WatcherGroup watchers;
     private final EventHistory history;
     private final LongFunction<ResponseHeader> headers;
-    private final long fragmentBytes;
     private final WatchConfig config;
     private final WatchCounters counters;
     private final WatchReads reads;
@@ -55,7 +51,6 @@ final class EventDispatcher {
         this.watchers = watchers;
         this.history = history;
         this.headers = headers;
-        this.fragmentBytes = config.fragmentBytes();
         this.config = config;
         this.counters = counters;
         this.excess = new ExcessResponses(watchers, config, counters);
@@ -125,9 +120,7 @@ final class EventDispatcher {
         }
         SharedResponse response;
         try {
-            // Fragmenting needs the exact size, so build in the background only what is too small to be fragmented.
-            SharedResponse deferred = watcher.range.events.deferred(
-                    header, watcher.variant, watcher.fragment ? fragmentBytes / 2 : revisionBytesMax(), reads);
+            SharedResponse deferred = watcher.range.events.deferred(header, watcher.variant, revisionBytesMax(), reads);
             response = deferred != null ? deferred : response(header, revision, watcher);
         } catch (StorageException e) {
             if (e.kind() != Kind.TRANSIENT) {
@@ -173,7 +166,7 @@ final class EventDispatcher {
      */
     private long revisionBytesMax() {
         long backlogBytes = Math.max(0, counters.pendingBytes() - config.allResponseBytesMax() / 2);
-        return Math.max(2 * fragmentBytes, config.revisionBytesMax() - backlogBytes);
+        return Math.max(2 * config.fragmentBytes(), config.revisionBytesMax() - backlogBytes);
     }
 
     private SharedResponse response(ResponseHeader header, long fromRevision, Watcher watcher) throws StorageException {
@@ -197,34 +190,22 @@ final class EventDispatcher {
                 .build());
     }
 
-    /** Queues the response, if it has events. Returns false, having queued nothing, if the stream's queue is full. */
+    /** Queues the response, if it has events. Returns false, having queued nothing, if there is no room for it. */
     private boolean send(Watcher watcher, long fromRevision, SharedResponse response) {
         if (response.count() == 0) {
             return true;
         }
         boolean isExcess = counters.isBacklogFull(config);
-        long position = watcher.stream.responses.position();
-        boolean sent = (watcher.fragment && response.sizeBytes() + ID_BYTES_MAX >= fragmentBytes)
-                ? sendFragments(watcher, response)
-                : watcher.stream.responses.offer(response, watcher.id);
+        // For prev_kv, postpones has found room. A second check would count a placeholder against itself.
+        boolean hasRoom = Watcher.wantsPrevious(watcher.variant);
+        boolean sent = watcher.stream.responses.add(response, watcher.id, watcher.fragment, hasRoom);
         if (sent) {
             watcher.progressDue = false;
             if (isExcess) {
-                excess.add(watcher, fromRevision, response, position);
+                excess.add(watcher, fromRevision, response);
             }
         }
         return sent;
-    }
-
-    private boolean sendFragments(Watcher watcher, SharedResponse response) {
-        // Only the watch loop adds responses, so no other thread can fill the queue after this check.
-        if (watcher.stream.responses.isFull()) {
-            return false;
-        }
-        for (SharedResponse fragment : response.split(watcher.id, fragmentBytes)) {
-            watcher.stream.responses.put(fragment, watcher.id);
-        }
-        return true;
     }
 
     /**

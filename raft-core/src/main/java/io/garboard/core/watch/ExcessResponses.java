@@ -18,11 +18,8 @@ final class ExcessResponses {
     /** Makes small responses count towards the next sweep, which bounds the number of entries. */
     private static final int ENTRY_BYTES = 1 << 10;
 
-    /**
-     * A response whose events start at {@code fromRevision}, and its positions in its stream's queue. It has several if
-     * it is fragmented.
-     */
-    private record Entry(Watcher watcher, long fromRevision, SharedResponse response, long start, long end) {}
+    /** A response whose events start at {@code fromRevision}, and its position in its stream's queue. */
+    private record Entry(Watcher watcher, long fromRevision, SharedResponse response, long position) {}
 
     private final WatcherGroup watchers;
     private final WatchConfig config;
@@ -48,15 +45,15 @@ final class ExcessResponses {
         return lastRange == null || lastRange.equals(watcher.range);
     }
 
-    /** Records the response that has just been queued for the watcher, at the queue's position {@code start}. */
-    void add(Watcher watcher, long fromRevision, SharedResponse response, long start) {
+    /** Records the response that has just been queued for the watcher. */
+    void add(Watcher watcher, long fromRevision, SharedResponse response) {
         if (newestFirst.isEmpty() || !newestFirst.getFirst().response.equals(response)) {
             bytesOfDispatch += response.sizeBytes();
         }
         if (lastRange == null && bytesOfDispatch >= config.responseBytesMax()) {
             lastRange = watcher.range;
         }
-        newestFirst.push(new Entry(watcher, fromRevision, response, start, watcher.stream.responses.position()));
+        newestFirst.push(new Entry(watcher, fromRevision, response, watcher.stream.responses.position()));
         bytesSinceSweep += ENTRY_BYTES + response.sizeBytes();
     }
 
@@ -85,13 +82,13 @@ final class ExcessResponses {
         for (Iterator<Entry> entries = newestFirst.iterator(); entries.hasNext(); ) {
             Entry entry = entries.next();
             HubStream.ResponseQueue queue = entry.watcher.stream.responses;
-            if (!queue.holdsOnly(entry.start, entry.end)) {
+            if (!queue.holdsOnly(entry.position)) {
                 entries.remove();
             } else if (keptBytes < config.responseBytesMax() || kept.contains(entry.response)) {
                 keptBytes += kept.add(entry.response) ? entry.response.sizeBytes() : 0;
             } else {
                 entries.remove();
-                if (queue.withdraw(entry.start, entry.end)) {
+                if (queue.withdraw(entry.position)) {
                     watchers.block(entry.watcher, entry.fromRevision);
                 }
             }

@@ -53,6 +53,9 @@ final class HubStream implements WatchStream {
     private volatile boolean closed;
     private volatile @Nullable EtcdError end;
 
+    /** The rest of the response that the transport is taking. Confined to the transport. */
+    private final ArrayDeque<WatchResponse> fragments = new ArrayDeque<>(0);
+
     /**
      * @param onReady called when a response becomes available after {@link #poll} returned null
      * @param toLoop schedules this stream on the watch loop
@@ -99,7 +102,32 @@ final class HubStream implements WatchStream {
 
     @Override
     public @Nullable WatchResponse poll() {
-        return responses.poll();
+        if (closed) {
+            return null;
+        }
+        WatchResponse response = holdsFragments() ? fragments.remove() : takeQueued();
+        if (response != null) {
+            counters.events.add(response.getEventsCount());
+        }
+        return response;
+    }
+
+    /** Splits only here, so that the queues share, count and withdraw a response as a whole. */
+    private @Nullable WatchResponse takeQueued() {
+        QueuedResponse next = responses.poll();
+        if (next == null) {
+            return null;
+        }
+        if (!next.allowsFragments()) {
+            return next.build();
+        }
+        fragments.addAll(ResponseFragments.split(next.build(), config.fragmentBytes()));
+        return fragments.remove();
+    }
+
+    @Override
+    public boolean holdsFragments() {
+        return !fragments.isEmpty();
     }
 
     @Override
@@ -181,20 +209,16 @@ final class HubStream implements WatchStream {
 
         /** Queues a response, or returns false if the queue is full. */
         boolean offer(SharedResponse response, long watchId) {
-            return add(response, watchId, false);
-        }
-
-        /** Queues a response even if the queue is full. */
-        void put(SharedResponse response, long watchId) {
-            add(response, watchId, true);
+            return add(response, watchId, false, false);
         }
 
         /** Queues a create or cancel response even if the queue is full. */
         void put(WatchResponse response) {
-            put(new SharedResponse(response), response.getWatchId());
+            add(new SharedResponse(response), response.getWatchId(), false, true);
         }
 
-        private boolean add(SharedResponse response, long watchId, boolean evenIfFull) {
+        /** Queues a response, or returns false if the queue is full and {@code evenIfFull} is false. */
+        boolean add(SharedResponse response, long watchId, boolean allowsFragments, boolean evenIfFull) {
             boolean wake;
             synchronized (this) {
                 if (!evenIfFull && checkFull()) {
@@ -203,7 +227,7 @@ final class HubStream implements WatchStream {
                 if (closed) {
                     return true;
                 }
-                enqueue(response, watchId, !evenIfFull && response.count() > 0);
+                enqueue(response, watchId, allowsFragments, response.count() > 0);
                 wake = transportWaits && response.isComplete(onReady);
                 transportWaits = false;
             }
@@ -214,20 +238,18 @@ final class HubStream implements WatchStream {
         }
 
         @SuppressWarnings("ReferenceEquality") // a response that is queued repeatedly in a row is charged once
-        private void enqueue(SharedResponse response, long watchId, boolean mayMerge) {
+        private void enqueue(SharedResponse response, long watchId, boolean allowsFragments, boolean mayMerge) {
             int cost = OVERHEAD_BYTES + (response == last ? 0 : response.sizeBytes());
             last = response;
             QueuedResponse target =
                     mayMerge && size >= config.responsesMax() / MERGE_THRESHOLD_DIVISOR ? mergeable.get(watchId) : null;
-            if (target == null
-                    || target.sizeBytes() + response.sizeBytes()
-                            > Math.min(MERGED_BYTES_MAX, config.fragmentBytes() / 2)) {
-                target = new QueuedResponse(watchId);
+            if (target == null || target.sizeBytes() + response.sizeBytes() > MERGED_BYTES_MAX) {
+                target = new QueuedResponse(watchId, allowsFragments);
                 queue.add(target);
                 if (mayMerge) {
                     mergeable.put(watchId, target);
                 } else if (!mergeable.isEmpty()) {
-                    // No event may overtake a progress notification, a cancellation or a fragment.
+                    // No event may overtake a progress notification or a cancellation.
                     mergeable.clear();
                 }
             }
@@ -235,26 +257,26 @@ final class HubStream implements WatchStream {
             size++;
             position++;
             bytes += cost;
-            counters.pendingBytes.addAndGet(OVERHEAD_BYTES + (response.retain() ? response.sizeBytes() : 0));
+            counters.retain(response, OVERHEAD_BYTES);
             counters.pendingEvents.add(response.count());
         }
 
-        /** Returns the position that the next queued response will have. */
+        /** Returns the position of the last queued response. */
         long position() {
             return position;
         }
 
-        /** Returns whether the queue has all responses from position {@code start} up to {@code end}, and no other. */
-        synchronized boolean holdsOnly(long start, long end) {
-            return !closed && position == end && size == end - start;
+        /** Returns whether the queue has the response at this {@link #position}, and no other. */
+        synchronized boolean holdsOnly(long responsePosition) {
+            return !closed && position == responsePosition && size == 1;
         }
 
         /**
-         * Discards these responses if the queue {@link #holdsOnly} them: a later progress notification would overtake
-         * their events. The stream is then scheduled again when its transport asks for more.
+         * Discards this response if the queue {@link #holdsOnly} it: a later progress notification would overtake its
+         * events. The stream is then scheduled again when its transport asks for more.
          */
-        synchronized boolean withdraw(long start, long end) {
-            if (!holdsOnly(start, end)) {
+        synchronized boolean withdraw(long responsePosition) {
+            if (!holdsOnly(responsePosition)) {
                 return false;
             }
             clear();
@@ -278,7 +300,7 @@ final class HubStream implements WatchStream {
         }
 
         /** Returns the next response, or null if none is ready, in which case {@code onReady} runs later. */
-        private @Nullable WatchResponse poll() {
+        private @Nullable QueuedResponse poll() {
             QueuedResponse next;
             boolean room;
             synchronized (this) {
@@ -306,16 +328,11 @@ final class HubStream implements WatchStream {
             if (room) {
                 schedule();
             }
-            if (next == null) {
-                return null;
-            }
-            WatchResponse response = next.build();
-            counters.events.add(response.getEventsCount());
-            return response;
+            return next;
         }
 
         private void release(SharedResponse response) {
-            counters.pendingBytes.addAndGet(-OVERHEAD_BYTES - (response.release() ? response.sizeBytes() : 0));
+            counters.release(response, OVERHEAD_BYTES);
             counters.pendingEvents.add(-response.count());
         }
 

@@ -8,13 +8,15 @@ import java.util.List;
 final class QueuedResponse {
 
     private final long watchId;
+    private final boolean allowsFragments;
     private final List<SharedResponse> parts = new ArrayList<>(1);
     private long sizeBytes;
     private long costBytes;
     private int completeParts;
 
-    QueuedResponse(long watchId) {
+    QueuedResponse(long watchId, boolean allowsFragments) {
         this.watchId = watchId;
+        this.allowsFragments = allowsFragments;
     }
 
     void add(SharedResponse part, int partCostBytes) {
@@ -25,6 +27,10 @@ final class QueuedResponse {
 
     long watchId() {
         return watchId;
+    }
+
+    boolean allowsFragments() {
+        return allowsFragments;
     }
 
     List<SharedResponse> parts() {

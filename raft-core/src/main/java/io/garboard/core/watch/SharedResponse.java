@@ -1,10 +1,7 @@
 package io.garboard.core.watch;
 
-import com.google.protobuf.CodedOutputStream;
 import io.garboard.etcd.wire.WatchResponse;
-import java.util.ArrayList;
 import java.util.LinkedHashSet;
-import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -119,43 +116,5 @@ final class SharedResponse {
     /** Decrements the reference count, and returns whether it reached zero. */
     boolean release() {
         return holders.decrementAndGet() == 0;
-    }
-
-    /**
-     * Splits the response as etcd does: each part ends before the event that would make it reach {@code sizeBytesMax},
-     * but holds at least one event. All parts but the last have the fragment flag, which counts towards the size.
-     */
-    List<SharedResponse> split(long watchId, long sizeBytesMax) {
-        int idBytes =
-                watchId == 0 ? 0 : CodedOutputStream.computeInt64Size(WatchResponse.WATCH_ID_FIELD_NUMBER, watchId);
-        if (sizeBytes + idBytes < sizeBytesMax || count() < 2) {
-            return List.of(this);
-        }
-        int emptyBytes = CodedOutputStream.computeMessageSize(WatchResponse.HEADER_FIELD_NUMBER, response.getHeader())
-                + CodedOutputStream.computeBoolSize(WatchResponse.FRAGMENT_FIELD_NUMBER, true)
-                + idBytes;
-        List<SharedResponse> parts = new ArrayList<>();
-        int from = 0;
-        long bytes = emptyBytes;
-        for (int i = 0; i < count(); i++) {
-            int eventBytes =
-                    CodedOutputStream.computeBytesSize(WatchResponse.EVENTS_FIELD_NUMBER, response.getEvents(i));
-            if (i > from && bytes + eventBytes >= sizeBytesMax) {
-                parts.add(part(from, i, true));
-                from = i;
-                bytes = emptyBytes;
-            }
-            bytes += eventBytes;
-        }
-        parts.add(part(from, count(), false));
-        return List.copyOf(parts);
-    }
-
-    private SharedResponse part(int from, int to, boolean fragment) {
-        return new SharedResponse(WatchResponse.newBuilder()
-                .setHeader(response.getHeader())
-                .setFragment(fragment)
-                .addAllEvents(response.getEventsList().subList(from, to))
-                .build());
     }
 }

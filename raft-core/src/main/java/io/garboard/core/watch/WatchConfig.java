@@ -47,7 +47,7 @@ public record WatchConfig(
         // responses that even a full heap admits.
         long shareBytes = HeapLimit.WATCH_RESPONSE_QUEUES.value();
         long allBytes = Math.max(shareBytes / 2, shareBytes - HeapBudget.REQUEST_BYTES_MIN);
-        // One stalled stream must not slow down the others.
+        // One stalled stream leaves room for the others, unless its last response takes the other half.
         long streamBytes = Math.min(4L << 20, allBytes / 2);
         return new WatchConfig(
                 16_384,

@@ -59,9 +59,18 @@ public final class WatchCounters {
         return pendingEvents.sum();
     }
 
-    /** Returns the bytes that wait in the streams' queues. A shared response counts once. */
+    /** Returns the bytes that wait in the streams' queues, or for a read. A shared response counts once. */
     public long pendingBytes() {
         return pendingBytes.get();
+    }
+
+    /** Counts the response towards {@link #pendingBytes} until each call has been undone by {@link #release}. */
+    void retain(SharedResponse response, int overheadBytes) {
+        pendingBytes.addAndGet(overheadBytes + (response.retain() ? response.sizeBytes() : 0));
+    }
+
+    void release(SharedResponse response, int overheadBytes) {
+        pendingBytes.addAndGet(-overheadBytes - (response.release() ? response.sizeBytes() : 0));
     }
 
     /**

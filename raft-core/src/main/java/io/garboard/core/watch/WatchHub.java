@@ -82,7 +82,7 @@ public final class WatchHub implements WatchService {
         this.counters = new WatchCounters(heap);
         this.watchers = new WatcherGroup(counters);
         this.published = new PublishQueue(config);
-        this.reads = new WatchReads(faultHandler);
+        this.reads = new WatchReads(config, counters, faultHandler);
         this.dispatcher = new EventDispatcher(watchers, history, headers, config, counters, reads);
         this.progress = new ProgressNotifier(dispatcher, headers, nanoClock, random, config);
         WatchRequestHandler handler = new WatchRequestHandler(

@@ -23,6 +23,8 @@ final class WatchReads {
         void run() throws StorageException;
     }
 
+    private final WatchConfig config;
+    private final WatchCounters counters;
     private final FaultHandler faults;
 
     /** Detects reads that never complete. The pool's own stall detector would count each retry as progress. */
@@ -30,13 +32,23 @@ final class WatchReads {
 
     private volatile @Nullable Worker worker;
 
-    WatchReads(FaultHandler faults) {
+    WatchReads(WatchConfig config, WatchCounters counters, FaultHandler faults) {
+        this.config = config;
+        this.counters = counters;
         this.faults = faults;
     }
 
     void start(MemberThreads threads) {
         stalls = threads.stallDetector("watch-read");
         worker = threads.worker("watch-read", THREADS, Integer.MAX_VALUE);
+    }
+
+    /**
+     * Returns whether another placeholder may wait for its read. Beyond the limit of the response queues none may,
+     * since its memory could not be taken back.
+     */
+    boolean hasRoom() {
+        return !counters.isBacklogFull(config);
     }
 
     void close() {
@@ -51,6 +63,19 @@ final class WatchReads {
     final class Lane {
         private final Queue<Read> waiting = new ArrayDeque<>(1);
         private int threads;
+
+        /** Submits the read that completes a placeholder. Until then its memory counts, even if no queue holds it. */
+        void submit(SharedResponse placeholder, Read read) throws StorageException {
+            if (worker == null) {
+                read.run();
+                return;
+            }
+            counters.retain(placeholder, 0);
+            submit(() -> {
+                read.run();
+                counters.release(placeholder, 0);
+            });
+        }
 
         /** Submits a read. Call on the watch loop. A background read is retried after a transient error. */
         void submit(Read read) throws StorageException {

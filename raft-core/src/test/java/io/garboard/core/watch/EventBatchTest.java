@@ -28,12 +28,9 @@ class EventBatchTest {
             for (int i = 0; i < count; i++) {
                 builder.addEvents(ByteString.copyFrom(new byte[random.nextInt(300)]));
             }
-            SharedResponse batch = new SharedResponse(builder.build());
+            WatchResponse whole = builder.setWatchId(watchId).build();
             int max = random.nextInt(500);
-            List<WatchResponse> parts = batch.split(watchId, max).stream()
-                    .map(part -> part.to(watchId))
-                    .toList();
-            assertThat(parts).isEqualTo(measured(batch.to(watchId), max));
+            assertThat(ResponseFragments.split(whole, max)).isEqualTo(measured(whole, max));
         });
     }
 

@@ -74,6 +74,10 @@ class WatchHubTest {
     }
 
     private static WatchConfig withQueueBytes(long streamBytes, long allBytes) {
+        return withBytes(streamBytes, allBytes, 1 << 20);
+    }
+
+    private static WatchConfig withBytes(long streamBytes, long allBytes, long revisionBytes) {
         return new WatchConfig(
                 100,
                 streamBytes,
@@ -84,7 +88,7 @@ class WatchHubTest {
                 1 << 20,
                 100,
                 1 << 20,
-                1 << 20,
+                revisionBytes,
                 1 << 20,
                 1 << 20,
                 Duration.ofHours(1));
@@ -176,6 +180,102 @@ class WatchHubTest {
         settle(hub);
 
         assertThat(streams).allSatisfy(stream -> assertThat(drain(stream)).hasSize(1));
+    }
+
+    @Test
+    void a_response_that_many_streams_get_in_fragments_is_charged_once() {
+        WatchHub hub = hub(withQueueBytes(4 << 20, 8 << 20));
+        List<WatchStream> streams = new ArrayList<>();
+        for (int i = 0; i < 50; i++) {
+            streams.add(idleStream(
+                    hub, watch("a").setRangeEnd(ByteString.copyFromUtf8("c")).setFragment(true)));
+        }
+        hub.publish(List.of(history.write(Map.of("a", "v".repeat(600_000), "b", "v".repeat(600_000)))));
+        settle(hub);
+
+        assertThat(hub.counters().pendingBytes()).isBetween(1_200_000L, 1_300_000L);
+        for (WatchStream stream : streams) {
+            assertThat(stream.poll().getFragment()).isTrue();
+            assertThat(stream.holdsFragments()).isTrue();
+            assertThat(stream.poll().getFragment()).isFalse();
+            assertThat(stream.holdsFragments()).isFalse();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void a_slow_disk_does_not_pile_up_reads_for_stalled_or_closed_streams(boolean closes) {
+        for (int i = 0; i < 50; i++) {
+            put("k" + i, "v".repeat(5_000));
+        }
+        SteppedThreads threads = new SteppedThreads();
+        WatchHub hub = hub(withQueueBytes(15_000, 30_000));
+        hub.start(threads);
+        List<WatchStream> streams = new ArrayList<>();
+        for (int i = 0; i < 50; i++) {
+            WatchStream stream = hub.open(INTERNAL, () -> {});
+            streams.add(stream);
+            stream.create(watch("k" + i).setPrevKv(true).build());
+            runOnly("watch", threads);
+            assertThat(drain(stream)).hasSize(1);
+            hub.publish(List.of(put("k" + i, "w".repeat(5_000))));
+            runOnly("watch", threads);
+            if (closes) {
+                stream.close();
+            }
+        }
+
+        AtomicInteger rowsRead = new AtomicInteger();
+        history.beforeRow = revision -> rowsRead.incrementAndGet();
+        runOnly("watch-read", threads);
+        assertThat(rowsRead).as("the reads that reach the limit").hasValue(3);
+
+        for (int i = 0; i < streams.size() && !closes; i++) {
+            List<WatchResponse> received = drain(streams.get(i));
+            threads.runAll();
+            received.addAll(drain(streams.get(i)));
+            assertThat(received)
+                    .flatExtracting(WatchResponse::getEventsList)
+                    .containsExactly(
+                            history.revisions.get(52 + i).get(0).expected().toByteString());
+        }
+        assertThat(hub.counters().pendingBytes()).isZero();
+    }
+
+    @Test
+    void a_placeholder_does_not_count_against_itself() {
+        Map<String, @Nullable String> deletions = new LinkedHashMap<>();
+        for (int i = 0; i < 3; i++) {
+            put("k" + i, "v".repeat(1_000_000));
+            deletions.put("k" + i, null);
+        }
+        SteppedThreads threads = new SteppedThreads();
+        // The response alone reaches the limit of all queues, and so lowers the limit for one revision.
+        WatchHub hub = hub(withBytes(1 << 20, 2 << 20, 3 << 20));
+        hub.start(threads);
+        List<WatchStream> streams = List.of(hub.open(INTERNAL, () -> {}), hub.open(INTERNAL, () -> {}));
+        for (WatchStream stream : streams) {
+            stream.create(watch("k")
+                    .setRangeEnd(ByteString.copyFromUtf8("l"))
+                    .setPrevKv(true)
+                    .build());
+        }
+        threads.runAll();
+        drain(streams.get(0));
+        // This transport is healthy, but has not asked for more yet. Its watcher is served first.
+        assertThat(streams.get(1).poll()).isNotNull();
+
+        hub.publish(List.of(history.write(deletions)));
+        threads.runAll();
+        for (WatchStream stream : streams) {
+            assertThat(drain(stream)).extracting(WatchResponse::getEventsCount).containsExactly(3);
+        }
+    }
+
+    private static void runOnly(String name, SteppedThreads threads) {
+        while (threads.ready().contains(name)) {
+            threads.step(count -> threads.ready().indexOf(name));
+        }
     }
 
     @Test

@@ -29,10 +29,18 @@ public interface WatchStream {
 
     /**
      * Takes the next response, or null if there is none now. Called by one thread at a time, when the transport has room
-     * for another message.
+     * for another message, or if this stream {@link #holdsFragments}.
      */
     @Nullable
     WatchResponse poll();
+
+    /**
+     * Whether the last response was a fragment whose rest is in memory. The transport must take that rest at once, room
+     * or not, so that its limits count a stalled client's whole response.
+     */
+    default boolean holdsFragments() {
+        return false;
+    }
 
     /**
      * Returns the error with which the member ended this stream, or null while it is open. Ending it calls

@@ -57,6 +57,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Everything that takes memory at once, with the heap of a 256 MiB container. {@code -Dcgroup=DIR -Dlauncher=FILE} runs a package's
@@ -140,28 +142,73 @@ class MemoryLimitTest {
 
     @Test
     void pausedStreamsOnDifferentLargeKeysLoseNoEvent() throws Exception {
-        ExecutorService readers = Executors.newCachedThreadPool();
         try (ServerProcess server = launch();
                 EtcdClient writer = server.connect();
                 EtcdClient paused = EtcdClient.withSmallWindow(server.clientPort())) {
-            List<KeyWatch> watches = new ArrayList<>();
+            List<PausedWatch> watches = new ArrayList<>();
             for (int i = 0; i < 100; i++) {
-                watches.add(new KeyWatch(paused, REPORTS + i));
+                watches.add(new PausedWatch(paused, REPORTS + i + "/", false));
             }
             // The client takes the first event of each stream unasked.
             for (int valueBytes : List.of(1, 1_000_000)) {
-                for (KeyWatch watch : watches) {
-                    var written = Insist.on(() -> {
-                        assertThat(server.epitaph()).isEmpty();
-                        return writer.kv().put(put(watch.key, valueBytes));
-                    });
-                    watch.written.add(written.getHeader().getRevision());
+                for (PausedWatch watch : watches) {
+                    watch.written.add(write(server, writer, put(watch.prefix + "key", valueBytes)));
                 }
             }
             long deleted = writer.kv().deleteRange(deleteReports()).getHeader().getRevision();
             watches.forEach(watch -> watch.written.add(deleted));
+            readAll(server, writer, watches);
+        }
+    }
 
-            // The streams share their connection's memory, so all must be read at once.
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void streamsThatPauseBetweenFragmentsLoseNoEvent(boolean encrypted) throws Exception {
+        EncryptionFiles encryption = new EncryptionFiles(directory);
+        encryption.configure(List.of(REPORTS));
+        try (ServerProcess server = encrypted ? launch(encryption.flag()) : launch();
+                EtcdClient writer = server.connect();
+                EtcdClient paused = EtcdClient.withSmallWindow(server.clientPort())) {
+            List<PausedWatch> watches = new ArrayList<>();
+            for (int i = 0; i < 60; i++) {
+                String prefix = REPORTS + i + "/";
+                write(server, writer, put(prefix + "large", 1_200_000));
+                PausedWatch watch = new PausedWatch(paused, prefix, true);
+                watch.written.add(write(server, writer, put(prefix + "small", 1)));
+                watches.add(watch);
+            }
+            // The first fragment fills the stream's window. The second, with its previous value, is 30 times as large.
+            for (PausedWatch watch : watches) {
+                long revision = write(
+                        server, writer, put(watch.prefix + "small", 80_000), put(watch.prefix + "large", 1_200_000));
+                watch.written.addAll(List.of(revision, revision));
+            }
+            readAll(server, writer, watches);
+        }
+    }
+
+    /** Writes one revision, and returns it. */
+    private static long write(ServerProcess server, EtcdClient client, PutRequest... puts) throws Exception {
+        TxnRequest.Builder txn = TxnRequest.newBuilder();
+        for (PutRequest put : puts) {
+            txn.addSuccess(RequestOp.newBuilder().setRequestPut(put));
+        }
+        return Insist.on(() -> {
+                    assertThat(server.epitaph()).isEmpty();
+                    return client.kv().txn(txn.build());
+                })
+                .getHeader()
+                .getRevision();
+    }
+
+    /** Reads all streams at once, since they share their connection's memory. */
+    private static void readAll(ServerProcess server, EtcdClient writer, List<PausedWatch> watches) throws Exception {
+        // A last event for each shows that none before it is repeated.
+        for (PausedWatch watch : watches) {
+            watch.written.add(write(server, writer, put(watch.prefix + "last", 1)));
+        }
+        ExecutorService readers = Executors.newCachedThreadPool();
+        try {
             for (Future<Void> reader : readers.invokeAll(watches)) {
                 assertThat(server.epitaph()).isEmpty();
                 reader.get();
@@ -172,15 +219,22 @@ class MemoryLimitTest {
     }
 
     /** A stream with one watcher, which is read only once it is called. It then expects the written revisions. */
-    private static final class KeyWatch implements Callable<Void> {
-        final String key;
-        final List<Long> written = new ArrayList<>();
-        private final EtcdClient client;
-        private BlockingClientCall<WatchRequest, WatchResponse> stream;
+    private static final class PausedWatch implements Callable<Void> {
+        private static final int RESETS_MAX = 100;
 
-        KeyWatch(EtcdClient client, String key) throws Exception {
+        final String prefix;
+        /** The revision of each expected event. */
+        final List<Long> written = new ArrayList<>();
+
+        private final EtcdClient client;
+        private final boolean fragment;
+        private BlockingClientCall<WatchRequest, WatchResponse> stream;
+        private boolean hadFragment;
+
+        PausedWatch(EtcdClient client, String prefix, boolean fragment) throws Exception {
             this.client = client;
-            this.key = key;
+            this.prefix = prefix;
+            this.fragment = fragment;
             open(0);
             assertThat(stream.read(3, TimeUnit.MINUTES).getCreated()).isTrue();
         }
@@ -189,8 +243,10 @@ class MemoryLimitTest {
             stream = WatchGrpc.newBlockingV2Stub(client.channel()).watch();
             stream.write(WatchRequest.newBuilder()
                     .setCreateRequest(WatchCreateRequest.newBuilder()
-                            .setKey(bytes(key))
+                            .setKey(bytes(prefix))
+                            .setRangeEnd(bytes(prefix + "~"))
                             .setPrevKv(true)
+                            .setFragment(fragment)
                             .setStartRevision(revision))
                     .build());
         }
@@ -198,19 +254,34 @@ class MemoryLimitTest {
         @Override
         public Void call() throws Exception {
             List<Long> received = new ArrayList<>();
-            while (received.size() < written.size()) {
+            for (int resets = 0; received.size() < written.size(); ) {
                 try {
-                    for (var event : stream.read(3, TimeUnit.MINUTES).getEventsList()) {
-                        received.add(event.getKv().getModRevision());
-                    }
+                    received.addAll(readWholeRevisions());
                 } catch (StatusException e) {
                     // The member resets a stream that has stalled for seconds. etcd's Go client resumes it too.
                     assertThat(e.getStatus().getCode()).isEqualTo(Status.Code.INTERNAL);
+                    assertThat(++resets).isLessThan(RESETS_MAX);
                     open(written.get(received.size()));
                 }
             }
             assertThat(received).isEqualTo(written);
+            assertThat(hadFragment).isEqualTo(fragment);
             return null;
+        }
+
+        private List<Long> readWholeRevisions() throws Exception {
+            List<Long> revisions = new ArrayList<>();
+            WatchResponse response;
+            do {
+                response = stream.read(3, TimeUnit.MINUTES);
+                assertThat(response.getCanceled())
+                        .as(response.getCancelReason())
+                        .isFalse();
+                hadFragment |= response.getFragment();
+                response.getEventsList()
+                        .forEach(event -> revisions.add(event.getKv().getModRevision()));
+            } while (response.getFragment());
+            return revisions;
         }
     }
 
