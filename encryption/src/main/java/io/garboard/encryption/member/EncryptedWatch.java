@@ -13,6 +13,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -28,6 +29,12 @@ final class EncryptedWatch implements WatchService {
     private final EncryptionRules.Source rules;
     private final KvService decrypting;
     private final Supplier<KeyPrefixes> everEncrypted;
+
+    /**
+     * The number of recent waits for a data key. No limit counts a response that a stream holds meanwhile, and after a
+     * start all streams catch up at once. So while one waits, the others that cover secrets take no response.
+     */
+    private final AtomicInteger keyWaits = new AtomicInteger();
 
     /** For the last two arguments, see {@link EventRows}. */
     EncryptedWatch(
@@ -57,6 +64,9 @@ final class EncryptedWatch implements WatchService {
 
         /** How many times a response waits for a data key to be unwrapped before its watcher is cancelled. */
         private static final int WAITS_MAX = 12;
+
+        /** The attempt whose delay, 64 ms, gives a woken stream time to poll again. */
+        private static final int TURN_ATTEMPT = 6;
 
         /** The memory limit for remembering the watched ranges. Beyond it, every event is checked for ciphertext. */
         private static final int CREATED_BYTES_MAX = 512 << 10;
@@ -95,10 +105,14 @@ final class EncryptedWatch implements WatchService {
 
         @Override
         public @Nullable WatchResponse poll() {
-            if (outOfHeap) {
+            if (outOfHeap || awaitsTimer) {
                 return null;
             }
             while (pending == null) {
+                if (keyWaits.get() > 0 && touchesSecrets() && !stream.holdsFragments()) {
+                    pollLater(TURN_ATTEMPT, () -> {});
+                    return null;
+                }
                 WatchResponse next = stream.poll();
                 if (next == null) {
                     return null;
@@ -106,14 +120,23 @@ final class EncryptedWatch implements WatchService {
                 if (isForCanceled(next)) {
                     continue;
                 }
-                if (next.getEventsCount() == 0 || !touchesSecrets()) {
+                if (next.getEventsCount() == 0 || !(tooManyCreated || touchesSecrets())) {
                     return next;
                 }
                 pending = new ResponseDecryption(next);
                 rows.nextEvent();
                 waits = 0;
             }
-            return awaitsTimer ? null : finish(pending);
+            return finish(pending);
+        }
+
+        private void pollLater(int attempt, Runnable afterWakeUp) {
+            awaitsTimer = true;
+            rules.retryLater(attempt, () -> {
+                awaitsTimer = false;
+                afterWakeUp.run();
+                onReady.run();
+            });
         }
 
         @Override
@@ -137,7 +160,6 @@ final class EncryptedWatch implements WatchService {
 
         private boolean touchesSecrets() {
             KeyPrefixes now = everEncrypted.get();
-            touched |= tooManyCreated;
             if (now != checkedWith || checkedCount != created.size()) {
                 checkedCount = created.size();
                 checkedWith = now;
@@ -163,11 +185,9 @@ final class EncryptedWatch implements WatchService {
                 }
                 if (now.isTransient(e) && waits < WAITS_MAX) {
                     pending = decryption;
-                    awaitsTimer = true;
-                    rules.retryLater(waits++, () -> {
-                        awaitsTimer = false;
-                        onReady.run();
-                    });
+                    keyWaits.incrementAndGet();
+                    // A timer ends the wait, since a stalled or closed stream never polls again.
+                    pollLater(waits++, () -> rules.retryLater(TURN_ATTEMPT, keyWaits::decrementAndGet));
                     return null;
                 }
                 return cancelWatcher(decryption.withoutEvents, e);

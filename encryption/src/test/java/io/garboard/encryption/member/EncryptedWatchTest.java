@@ -29,7 +29,9 @@ class EncryptedWatchTest implements EncryptionRules.Source {
     private final Queue<Runnable> timers = new ArrayDeque<>();
     private FakeKeyringSource keys;
     private EncryptionRules rules;
+    private EncryptedWatch service;
     private WatchStream stream;
+    private int wakeUps;
 
     @BeforeEach
     void queueResponse() throws Exception {
@@ -51,10 +53,44 @@ class EncryptedWatchTest implements EncryptionRules.Source {
                 .addEvents(event(rules.encrypt(KEY, VALUE)))
                 .addEvents(underNewKey)
                 .build());
-        stream = new EncryptedWatch(
-                        (context, onReady) -> new QueuedStream(), this, null, () -> KeyPrefixes.of(List.of(KEY)))
-                .open(RequestContext.INTERNAL, () -> {});
-        stream.create(WatchCreateRequest.newBuilder().setKey(KEY).build());
+        service = new EncryptedWatch(
+                (context, onReady) -> new QueuedStream(), this, null, () -> KeyPrefixes.of(List.of(KEY)));
+        stream = watch(KEY);
+    }
+
+    private WatchStream watch(ByteString key) {
+        WatchStream opened = service.open(RequestContext.INTERNAL, () -> wakeUps++);
+        opened.create(WatchCreateRequest.newBuilder().setKey(key).build());
+        return opened;
+    }
+
+    @Test
+    void onlyOneStreamHoldsAResponseUntilTheKeyComes() {
+        responses.add(responses.element());
+        WatchStream other = watch(KEY);
+        assertThat(stream.poll()).isNull();
+        assertThat(other.poll()).isNull();
+        assertThat(responses).hasSize(1);
+
+        // The first stream's transport has stalled, which must not stop the other.
+        keys.reached = 2;
+        runTimers();
+        assertThat(wakeUps).isEqualTo(2);
+        assertThat(other.poll().getEventsList()).containsExactly(event(VALUE), event(VALUE));
+    }
+
+    @Test
+    void aStreamWithoutSecretsDoesNotWaitForTheKey() {
+        assertThat(stream.poll()).isNull();
+        responses.add(WatchResponse.getDefaultInstance());
+
+        ByteString pod = ByteString.copyFromUtf8("/pods/a");
+        WatchStream pods = watch(pod);
+        // More watchers than a stream remembers.
+        for (int i = 0; i < 5_000; i++) {
+            pods.create(WatchCreateRequest.newBuilder().setKey(pod).build());
+        }
+        assertThat(pods.poll()).isNotNull();
     }
 
     @Test
@@ -72,12 +108,18 @@ class EncryptedWatchTest implements EncryptionRules.Source {
     void theWatcherIsCanceledIfTheKeyNeverComes() {
         for (int i = 0; i < 12; i++) {
             assertThat(stream.poll()).isNull();
-            timers.remove().run();
+            runTimers();
         }
 
         WatchResponse last = stream.poll();
         assertThat(last.getCanceled()).isTrue();
         assertThat(last.getEventsList()).isEmpty();
+    }
+
+    private void runTimers() {
+        while (!timers.isEmpty()) {
+            timers.remove().run();
+        }
     }
 
     @Override
