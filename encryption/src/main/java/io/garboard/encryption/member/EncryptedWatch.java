@@ -32,7 +32,7 @@ final class EncryptedWatch implements WatchService {
 
     /**
      * The number of recent waits for a data key. No limit counts a response that a stream holds meanwhile, and after a
-     * start all streams catch up at once. So while one waits, the others that cover secrets take no response.
+     * start all streams catch up at once. So while one waits, others that are known to cover secrets take none.
      */
     private final AtomicInteger keyWaits = new AtomicInteger();
 
@@ -128,6 +128,11 @@ final class EncryptedWatch implements WatchService {
                 waits = 0;
             }
             return finish(pending);
+        }
+
+        @Override
+        public long nextResponseBytes() {
+            return pending == null ? stream.nextResponseBytes() : pending.sizeBytes;
         }
 
         private void pollLater(int attempt, Runnable afterWakeUp) {

@@ -35,6 +35,11 @@ public abstract class ForwardingWatchStream implements WatchStream {
     }
 
     @Override
+    public long nextResponseBytes() {
+        return stream.nextResponseBytes();
+    }
+
+    @Override
     public boolean holdsFragments() {
         return stream.holdsFragments();
     }

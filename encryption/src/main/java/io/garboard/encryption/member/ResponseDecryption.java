@@ -20,8 +20,8 @@ final class ResponseDecryption {
     private static final long LARGE_BYTES = HeapLimit.LARGE_WATCH_RESPONSE.value();
 
     final WatchResponse withoutEvents;
+    final int sizeBytes;
     private final int count;
-    private final int sizeBytes;
     private final Supplier<@Nullable List<ByteString>> events;
     private int nextIndex;
 

@@ -65,6 +65,14 @@ final class WatchExchange extends PolledExchange<WatchRequest, WatchResponse> {
     }
 
     @Override
+    protected long nextResponseBytes() {
+        if (held != null) {
+            return held.getSerializedSize();
+        }
+        return stream == null ? 0 : stream.nextResponseBytes();
+    }
+
+    @Override
     protected boolean holdsRest() {
         return stream != null && stream.holdsFragments();
     }

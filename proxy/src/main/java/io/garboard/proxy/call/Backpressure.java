@@ -1,17 +1,20 @@
 package io.garboard.proxy.call;
 
 import io.garboard.proxy.transport.ClientConnection;
+import java.util.function.LongSupplier;
 
 /** One call's share of its connection's memory limit. Confined to the event loop. */
 final class Backpressure {
     private final ClientConnection connection;
+    private final LongSupplier nextResponseBytes;
     private final Runnable resume;
     private boolean paused;
     private long retainedBytes;
     private int readAheadBytes;
 
-    Backpressure(ClientConnection connection, Runnable onWritable) {
+    Backpressure(ClientConnection connection, LongSupplier nextResponseBytes, Runnable onWritable) {
         this.connection = connection;
+        this.nextResponseBytes = nextResponseBytes;
         this.resume = () -> {
             paused = false;
             onWritable.run();
@@ -20,8 +23,13 @@ final class Backpressure {
 
     /** Returns whether the connection can buffer another response. If not, {@code onWritable} is called later. */
     boolean isWritable() {
-        paused = paused || !connection.isFree(false, resume);
+        paused = paused || !connection.isFree(waitsLikeLongRead(), resume);
         return !paused;
+    }
+
+    /** Any connection may buffer one response, but those of many connections together would exhaust direct memory. */
+    boolean waitsLikeLongRead() {
+        return connection.isTooFullFor(nextResponseBytes);
     }
 
     /** Counts request bytes against the connection's limit until {@link #release}; false if they do not fit. */

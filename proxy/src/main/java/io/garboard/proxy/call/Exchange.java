@@ -145,7 +145,7 @@ public abstract class Exchange<I extends MessageLite, O extends MessageLite> {
         metrics = new CallMetrics(opening.counts(), opening.calls().resources());
         ClientConnection connection = transport.connection();
         slot = connection.newSlot();
-        backpressure = new Backpressure(connection, this::responseSent);
+        backpressure = new Backpressure(connection, this::nextResponseBytes, this::responseSent);
         context = new RequestContext(
                 opening.calls().nextId(),
                 transport.caller(),
@@ -268,6 +268,16 @@ public abstract class Exchange<I extends MessageLite, O extends MessageLite> {
      */
     protected final boolean isReady() {
         return !ended && transport.isReady() && backpressure.isWritable();
+    }
+
+    /** Returns the size of the response that is to be sent next, or 0 if it is unknown. */
+    protected long nextResponseBytes() {
+        return 0;
+    }
+
+    /** Returns whether the next response is too large to join a write that has been admitted. */
+    final boolean mustNextWait() {
+        return backpressure.waitsLikeLongRead();
     }
 
     /** Returns the size of a stream's next chunk, up to {@code wantedBytes}. Call after the previous one is sent. */

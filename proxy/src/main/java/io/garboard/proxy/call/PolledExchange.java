@@ -120,7 +120,8 @@ public abstract class PolledExchange<I extends MessageLite, O extends MessageLit
 
     /** Returns the next response if it belongs into a write that has this many messages and bytes so far. */
     private @Nullable O pollIntoWrite(int messages, long bytes) {
-        return (bytes < WRITE_BYTES && messages < MAX_MESSAGES) || holdsRest() ? poll() : null;
+        boolean fits = bytes < WRITE_BYTES && messages < MAX_MESSAGES && !mustNextWait();
+        return fits || holdsRest() ? poll() : null;
     }
 
     @Override

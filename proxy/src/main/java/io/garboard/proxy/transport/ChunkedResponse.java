@@ -54,6 +54,7 @@ public final class ChunkedResponse {
             pendingChunks++;
             connection.responseCreated(sizeBytes);
             var unused = http.whenConsumed().handle((consumed, cause) -> {
+                connection.reportSocketBacklog();
                 connection.responseDequeued(sizeBytes);
                 pendingChunks--;
                 if (cause == null) {

@@ -12,6 +12,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -304,6 +305,18 @@ public final class ClientConnection implements ResponseRoom {
         }
         return (responseBytes < LOW_WATER_BYTES || !globalBuffers.isAtHardLimitWithout(responseBytes))
                 && (!ofWrite || unsentBytes + socketQueueBytes(channel) < 2 * maxBytes);
+    }
+
+    /** Returns whether buffered responses have reached twice the global limit, and the next has 64 KiB or more. */
+    public boolean isTooFullFor(LongSupplier nextResponseBytes) {
+        return globalBuffers.isAtHardLimitWithout(0) && nextResponseBytes.getAsLong() >= LOW_WATER_BYTES;
+    }
+
+    /** Reports a backlog in the socket's queue at once. No flow controller does so for HTTP/1.1. */
+    void reportSocketBacklog() {
+        if (socketQueueBytes(channel) > SOCKET_BACKLOG_BYTES) {
+            report();
+        }
     }
 
     /** Counts bytes queued for sending or, if negative, bytes sent or discarded. */

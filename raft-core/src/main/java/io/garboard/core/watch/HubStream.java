@@ -126,6 +126,11 @@ final class HubStream implements WatchStream {
     }
 
     @Override
+    public long nextResponseBytes() {
+        return responses.nextSizeBytes();
+    }
+
+    @Override
     public boolean holdsFragments() {
         return !fragments.isEmpty();
     }
@@ -297,6 +302,11 @@ final class HubStream implements WatchStream {
                     || (!passesThrough && counters.isBacklogFull(config));
             refused |= full;
             return full;
+        }
+
+        private synchronized long nextSizeBytes() {
+            QueuedResponse next = queue.peek();
+            return next == null ? 0 : next.sizeBytes();
         }
 
         /** Returns the next response, or null if none is ready, in which case {@code onReady} runs later. */

@@ -34,6 +34,11 @@ public interface WatchStream {
     @Nullable
     WatchResponse poll();
 
+    /** Returns about the size of the next response with all its fragments, or 0 if there is none or it is unknown. */
+    default long nextResponseBytes() {
+        return 0;
+    }
+
     /**
      * Whether the last response was a fragment whose rest is in memory. The transport must take that rest at once, room
      * or not, so that its limits count a stalled client's whole response.

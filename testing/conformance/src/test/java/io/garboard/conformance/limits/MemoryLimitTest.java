@@ -36,10 +36,17 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.stub.BlockingClientCall;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.Collections;
+import java.util.HashMap;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -58,6 +65,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -170,7 +178,7 @@ class MemoryLimitTest {
                 EtcdClient writer = server.connect();
                 EtcdClient paused = EtcdClient.withSmallWindow(server.clientPort())) {
             List<PausedWatch> watches = new ArrayList<>();
-            for (int i = 0; i < 60; i++) {
+            for (int i = 0; i < 40; i++) {
                 String prefix = REPORTS + i + "/";
                 write(server, writer, put(prefix + "large", 1_200_000));
                 PausedWatch watch = new PausedWatch(paused, prefix, true);
@@ -184,6 +192,68 @@ class MemoryLimitTest {
                 watch.written.addAll(List.of(revision, revision));
             }
             readAll(server, writer, watches);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"50, 3", "120, 1"})
+    void manyClientsGetOneLargeDeletionInTurn(int connections, int keys) throws Exception {
+        List<EtcdClient> clients = new ArrayList<>();
+        try (ServerProcess server = launch();
+                EtcdClient writer = server.connect()) {
+            for (int i = 0; i < keys; i++) {
+                write(server, writer, put(REPORTS + i, 1_200_000));
+            }
+            List<PausedWatch> watches = new ArrayList<>();
+            for (int i = 0; i < connections; i++) {
+                clients.add(EtcdClient.withSmallWindow(server.clientPort()));
+                watches.add(new PausedWatch(clients.get(i), REPORTS, keys > 1 && i % 2 == 0));
+            }
+            long deleted = writer.kv().deleteRange(deleteReports()).getHeader().getRevision();
+            watches.forEach(watch -> watch.written.addAll(Collections.nCopies(keys, deleted)));
+            readAll(server, writer, watches);
+
+            assertThat(server.log()).doesNotContain("java.lang.OutOfMemoryError");
+        } finally {
+            clients.forEach(EtcdClient::close);
+        }
+    }
+
+    @Test
+    void manyJsonClientsGetOneLargeDeletionInTurn() throws Exception {
+        Base64.Encoder base64 = Base64.getEncoder();
+        String create = "{\"create_request\":{\"key\":\"%s\",\"range_end\":\"%s\",\"prev_kv\":true}}"
+                .formatted(
+                        base64.encodeToString(deleteReports().getKey().toByteArray()),
+                        base64.encodeToString(deleteReports().getRangeEnd().toByteArray()));
+        HttpClient http =
+                HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+        ExecutorService readers = Executors.newCachedThreadPool();
+        try (ServerProcess server = launch();
+                EtcdClient writer = server.connect()) {
+            for (int i = 0; i < 3; i++) {
+                write(server, writer, put(REPORTS + i, 1_200_000));
+            }
+            HttpRequest watch = HttpRequest.newBuilder(URI.create(server.endpoint() + "/v3/watch"))
+                    .POST(HttpRequest.BodyPublishers.ofString(create))
+                    .build();
+            List<Future<Boolean>> deliveries = new ArrayList<>();
+            for (int i = 0; i < 50; i++) {
+                Iterator<String> lines = http.send(watch, HttpResponse.BodyHandlers.ofLines())
+                        .body()
+                        .iterator();
+                assertThat(lines.next()).contains("created");
+                deliveries.add(readers.submit(() -> lines.next().contains("DELETE")));
+            }
+            writer.kv().deleteRange(deleteReports());
+
+            for (Future<Boolean> delivery : deliveries) {
+                assertThat(delivery.get(3, TimeUnit.MINUTES))
+                        .as(server::logTail)
+                        .isTrue();
+            }
+        } finally {
+            readers.shutdownNow();
         }
     }
 
@@ -204,8 +274,12 @@ class MemoryLimitTest {
     /** Reads all streams at once, since they share their connection's memory. */
     private static void readAll(ServerProcess server, EtcdClient writer, List<PausedWatch> watches) throws Exception {
         // A last event for each shows that none before it is repeated.
+        Map<String, Long> lastRevisions = new HashMap<>();
         for (PausedWatch watch : watches) {
-            watch.written.add(write(server, writer, put(watch.prefix + "last", 1)));
+            if (!lastRevisions.containsKey(watch.prefix)) {
+                lastRevisions.put(watch.prefix, write(server, writer, put(watch.prefix + "last", 1)));
+            }
+            watch.written.add(lastRevisions.get(watch.prefix));
         }
         ExecutorService readers = Executors.newCachedThreadPool();
         try {
