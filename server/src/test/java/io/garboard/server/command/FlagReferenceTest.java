@@ -10,7 +10,10 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.ArgSpec;
@@ -23,6 +26,18 @@ class FlagReferenceTest {
     private static final String UPDATE =
             "mvn -pl :server -am test -Dtest=FlagReferenceTest -Dsurefire.failIfNoSpecifiedTests=false -Dupdate";
 
+    /** etcd's flags whose row says what etcd's own manual does not. */
+    private static final Set<String> CHANGED = Set.of(
+            "config-file",
+            "data-dir",
+            "quota-backend-bytes",
+            "backend-batch-interval",
+            "max-concurrent-streams",
+            "initial-cluster",
+            "cors",
+            "force-new-cluster",
+            "unsafe-no-fsync");
+
     private final StringBuilder page = new StringBuilder("""
             # Flag reference
 
@@ -32,20 +47,23 @@ class FlagReferenceTest {
 
             ## Server and proxy
 
-            `garboard proxy` takes the flags that are marked in the Proxy column.
+            The tables have Garboard's own flags, and those of etcd that need a note. `garboard proxy` takes the ones that are marked in the Proxy column.
+            etcd's other flags are listed with their defaults. `garboard server --help` describes each, and [Compatibility](compatibility.md) has the differences from etcd.
             """.formatted(UPDATE));
 
     @Test
     void thePageMatchesTheCode() throws IOException {
         for (Flag.Section section : Flag.Section.values()) {
-            page.append("\n### " + section.title()
-                    + "\n\n| Flag and variable | Default | Proxy | Meaning |\n|---|---|---|---|\n");
-            ServerFlags.all().stream().filter(flag -> flag.section() == section).forEach(this::add);
+            add(section);
         }
-        page.append("\n## Commands\n\n### Output flags\n");
-        table(CommandSpec.forAnnotatedObject(new Output()).args());
-        page.append("\n### Connection flags\n");
-        table(CommandSpec.forAnnotatedObject(new MemberConnection()).args());
+        page.append("\n## Commands\n\n`garboard help COMMAND` describes each argument.\n");
+        paragraph(
+                "Output flags",
+                arguments(CommandSpec.forAnnotatedObject(new Output()).args()));
+        paragraph(
+                "Connection flags",
+                arguments(CommandSpec.forAnnotatedObject(new MemberConnection()).args()));
+        page.append("\n| Command | Purpose | Arguments |\n|---|---|---|\n");
         add(new Commands(Map.of(), System.out, System.err).commands);
 
         Path file = Path.of("../docs/flags.md");
@@ -55,17 +73,41 @@ class FlagReferenceTest {
         assertThat(Files.readString(file)).as("update it with: " + UPDATE).isEqualToNormalizingNewlines(page);
     }
 
+    private void add(Flag.Section section) {
+        page.append("\n### " + section.title() + "\n");
+        Map<Boolean, List<Flag>> byRow = ServerFlags.all().stream()
+                .filter(flag -> flag.section() == section)
+                .collect(Collectors.partitioningBy(flag -> flag.isOwn() || CHANGED.contains(flag.name())));
+        if (!byRow.get(true).isEmpty()) {
+            page.append("\n| Flag and variable | Default | Proxy | Meaning |\n|---|---|---|---|\n");
+            byRow.get(true).forEach(this::add);
+        }
+        byRow.get(false).stream()
+                .collect(Collectors.groupingBy(
+                        FlagReferenceTest::group,
+                        TreeMap::new,
+                        Collectors.mapping(FlagReferenceTest::withDefault, Collectors.toList())))
+                .forEach(this::paragraph);
+    }
+
+    private static String group(Flag flag) {
+        return switch (flag.effect()) {
+            case SUPPORTED -> flag.isForProxy() ? "For the server and the proxy" : "For the server";
+            case NONE -> "No effect";
+            case REJECTED -> "Rejected";
+        };
+    }
+
+    private static String withDefault(Flag flag) {
+        return "`--" + flag.name() + (flag.defaultText().isEmpty() ? "" : "=" + flag.defaultText()) + "`";
+    }
+
     private void add(Flag flag) {
         row(
-                "`--" + flag.name() + "`"
-                        + (flag.name().equals("version") ? "" : "<br>`" + flag.environmentVariable() + "`"),
+                "`--" + flag.name() + "`<br>`" + flag.environmentVariable() + "`",
                 flag.defaultText().isEmpty() ? "" : "`" + flag.defaultText() + "`",
                 flag.isForProxy() ? "yes" : "",
-                switch (flag.effect()) {
-                    case SUPPORTED -> flag.help();
-                    case NONE -> "No effect: " + flag.reason() + ".";
-                    case REJECTED -> "Rejected: " + flag.reason() + ".";
-                });
+                flag.help());
     }
 
     private void add(CommandLine command) {
@@ -73,41 +115,39 @@ class FlagReferenceTest {
         if (!command.getSubcommands().isEmpty()) {
             new TreeMap<>(command.getSubcommands()).values().stream().distinct().forEach(this::add);
         } else if (!spec.usageMessage().hidden() && !List.of("server", "proxy").contains(spec.name())) {
-            page.append("\n### " + spec.qualifiedName() + "\n\n"
-                    + String.join(" ", spec.usageMessage().description()));
             List<ArgSpec> own = new ArrayList<>(spec.args());
+            List<String> shared = new ArrayList<>();
             for (CommandSpec mixin : spec.mixins().values()) {
                 if (mixin.userObject() instanceof Output || mixin.userObject() instanceof MemberConnection) {
                     own.removeAll(mixin.args());
                 }
-                page.append(
-                        mixin.userObject() instanceof MemberConnection
-                                ? " Takes the [connection flags](#connection-flags)."
-                                : "");
+                if (mixin.userObject() instanceof MemberConnection) {
+                    shared.add("Connection flags");
+                }
             }
-            page.append("\n");
-            table(own);
-            for (String footer : spec.usageMessage().footer()) {
-                page.append("\n" + footer.replace("%n", "") + "\n");
-            }
+            row(
+                    "`" + spec.qualifiedName() + "`",
+                    String.join(" ", spec.usageMessage().description()),
+                    Stream.concat(shared.stream(), arguments(own).stream()).collect(Collectors.joining(", ")));
         }
     }
 
-    private void table(List<ArgSpec> all) {
-        Map<String, String> rows = new TreeMap<>();
-        all.stream()
+    private static List<String> arguments(List<ArgSpec> all) {
+        return all.stream()
                 .filter(each -> !each.hidden() && !each.inherited())
-                .forEach(each -> rows.put(
-                        each instanceof OptionSpec option
-                                ? option.longestName()
-                                        + (option.shortestName().length() == 2 ? ", " + option.shortestName() : "")
-                                        + (option.typeInfo().isBoolean() ? "" : " " + option.paramLabel())
-                                : each.paramLabel(),
-                        String.join(" ", each.description())));
-        if (!rows.isEmpty()) {
-            page.append("\n| Argument | Meaning |\n|---|---|\n");
-            rows.forEach((name, meaning) -> row("`" + name + "`", meaning));
-        }
+                .map(each -> each instanceof OptionSpec option
+                        ? option.longestName()
+                                + (option.shortestName().length() == 2 ? ", " + option.shortestName() : "")
+                                + (option.typeInfo().isBoolean() ? "" : " " + option.paramLabel())
+                        : each.paramLabel())
+                .sorted()
+                .distinct()
+                .map(name -> "`" + name + "`")
+                .toList();
+    }
+
+    private void paragraph(String title, List<String> names) {
+        page.append("\n" + title + ": " + String.join(", ", names) + ".\n");
     }
 
     private void row(String... cells) {

@@ -14,6 +14,8 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -37,14 +39,31 @@ class MetricReferenceTest {
             These are the metrics of members with TLS, encryption, backups and self-management, and of `garboard proxy`. A metric of a feature that is off is absent, and
             a few others, such as those of peer snapshots, appear only after their first event and may be missing here. [Monitoring](monitoring.md#metrics) says how to collect them, and which to watch.
 
+            ## Garboard's own
+
             | Metric | Type | Meaning |
             |---|---|---|
             """.formatted(UPDATE);
 
-    private static final Pattern FAMILY = Pattern.compile("(?m)^# HELP (\\S+) (.*)\n# TYPE \\1 (\\w+)$");
-    private static final Pattern ROW = Pattern.compile("(?m)^\\| `(\\w+)` .*$");
+    private static final String STANDARD = """
 
-    private final Map<String, String> served = new TreeMap<>();
+            ## Standard metrics
+
+            These are etcd's, gRPC's, the JVM's and the process's. `/metrics` describes each, and [Compatibility](compatibility.md#metrics) has the differences from etcd.
+
+            | Type | Metrics |
+            |---|---|
+            """;
+
+    private static final Pattern FAMILY = Pattern.compile("(?m)^# HELP (\\S+) (.*)\n# TYPE \\1 (\\w+)$");
+    private static final Pattern OWN_ROW = Pattern.compile("(?m)^\\| `(\\w+)` \\| (\\w+) \\| (.*) \\|$");
+    private static final Pattern STANDARD_ROW = Pattern.compile("(?m)^\\| (\\w+) \\| `(.*)` \\|$");
+    private static final String BETWEEN_NAMES = "`, `";
+
+    /** What the page says of a metric. A standard one has no meaning there. */
+    private record Metric(String name, String type, String meaning) {}
+
+    private final Map<String, Metric> served = new TreeMap<>();
 
     @Test
     void thePageHasEveryMetric(@TempDir Path directory) throws Exception {
@@ -74,18 +93,48 @@ class MetricReferenceTest {
         assertThat(served).hasSizeGreaterThan(150);
 
         Path file = Binaries.repositoryRoot().resolve("docs/metrics.md");
-        Map<String, String> listed = new TreeMap<>();
-        ROW.matcher(Files.exists(file) ? Files.readString(file) : "")
-                .results()
-                .forEach(row -> listed.put(row.group(1), row.group()));
+        Map<String, Metric> listed = read(Files.exists(file) ? Files.readString(file) : "");
         if (System.getProperty("update") != null) {
             // A released metric is never removed, even if this run has not seen it.
             listed.putAll(served);
-            Files.writeString(file, HEAD + String.join("\n", listed.values()) + "\n");
+            Files.writeString(file, page(listed.values()));
         }
         // These appear with a peer's first failure or snapshot, which a run may or may not have.
         served.keySet().removeIf(name -> name.startsWith("etcd_network_") && !listed.containsKey(name));
         assertThat(listed.values()).as("update it with: " + UPDATE).containsAll(served.values());
+    }
+
+    private static Map<String, Metric> read(String page) {
+        Map<String, Metric> listed = new TreeMap<>();
+        OWN_ROW.matcher(page)
+                .results()
+                .forEach(row -> listed.put(row.group(1), new Metric(row.group(1), row.group(2), row.group(3))));
+        STANDARD_ROW.matcher(page).results().forEach(row -> {
+            for (String name : row.group(2).split(BETWEEN_NAMES, -1)) {
+                listed.put(name, new Metric(name, row.group(1), ""));
+            }
+        });
+        return listed;
+    }
+
+    private static String page(Collection<Metric> metrics) {
+        StringBuilder page = new StringBuilder(HEAD);
+        Map<String, List<String>> standard = new TreeMap<>();
+        for (Metric metric : metrics) {
+            if (isOwn(metric.name())) {
+                page.append("| `" + metric.name() + "` | " + metric.type() + " | " + metric.meaning() + " |\n");
+            } else {
+                standard.computeIfAbsent(metric.type(), _ -> new ArrayList<>()).add(metric.name());
+            }
+        }
+        page.append(STANDARD);
+        standard.forEach(
+                (type, names) -> page.append("| " + type + " | `" + String.join(BETWEEN_NAMES, names) + "` |\n"));
+        return page.toString();
+    }
+
+    private static boolean isOwn(String name) {
+        return name.startsWith("garboard_");
     }
 
     private static String get(ServerProcess server, String path) throws Exception {
@@ -101,11 +150,10 @@ class MetricReferenceTest {
 
     private void scrape(ServerProcess server) throws Exception {
         String text = get(server, "/metrics");
-        FAMILY.matcher(text)
-                .results()
-                .forEach(family -> served.put(
-                        family.group(1),
-                        "| `" + family.group(1) + "` | " + family.group(3) + " | "
-                                + family.group(2).replace("|", "\\|") + " |"));
+        FAMILY.matcher(text).results().forEach(family -> {
+            String name = family.group(1);
+            String meaning = isOwn(name) ? family.group(2).replace("|", "\\|") : "";
+            served.put(name, new Metric(name, family.group(3), meaning));
+        });
     }
 }
