@@ -33,6 +33,7 @@ function median(series, first, last,    second, sorted, count, i) {
   figure("Write on " role ": p99, ms", $6)
   figure("Get on " role ": p50, ms", $8)
   figure("Get on " role ": p99, ms", $9)
+  figure("Kubernetes 1.38 GET on " role ": p50, ms", $14)
 }
 
 # disk-wear
