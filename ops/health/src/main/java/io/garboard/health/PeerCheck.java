@@ -22,17 +22,31 @@ import java.util.stream.Collectors;
 /** Polls the other members in the background, and reports members that are down, broken links and local lag. */
 public final class PeerCheck implements Check {
     private static final long POLL_NANOS = TimeUnit.SECONDS.toNanos(2);
+    /** A poll holds up Raft's messages for milliseconds, since its code is seldom compiled. */
+    private static final long CALM_POLL_NANOS = TimeUnit.SECONDS.toNanos(10);
+
     private static final int ENTRIES_BEHIND_MAX = 10_000;
 
     private static final LinkError NO_RESPONSE = new LinkError(LinkError.Kind.OTHER, "no response");
 
-    private record Poll(MemberListResponse list, Map<Long, MemberReport> reports) {}
+    record Poll(MemberListResponse list, Map<Long, MemberReport> reports) {
+
+        /** Whether every member has reported its health, and all links are up. */
+        boolean isCalm() {
+            return reports.size() == list.getMembersCount()
+                    && !reports.isEmpty()
+                    && reports.values().stream()
+                            .allMatch(report -> !report.health().isEmpty()
+                                    && report.disconnectedIds().isEmpty());
+        }
+    }
 
     private final Member member;
     private final boolean isFromKit;
     private final LongSupplier nanoClock;
     private volatile Poll last = new Poll(MemberListResponse.getDefaultInstance(), Map.of());
     private long polledNanos;
+    private Map<Long, LinkError> polledErrors = Map.of();
 
     public PeerCheck(Member member, LongSupplier nanoClock) {
         this(member, false, nanoClock);
@@ -74,8 +88,11 @@ public final class PeerCheck implements Check {
 
     @Override
     public void run(Consumer<Problem> found) {
-        if (nanoClock.getAsLong() - polledNanos >= POLL_NANOS) {
+        Map<Long, LinkError> errors = member.metrics().linkErrors();
+        boolean isCalm = last.isCalm() && errors.equals(polledErrors) && member.hasLeader();
+        if (nanoClock.getAsLong() - polledNanos >= (isCalm ? CALM_POLL_NANOS : POLL_NANOS)) {
             polledNanos = nanoClock.getAsLong();
+            polledErrors = errors;
             member.cluster()
                     .memberList(
                             RequestContext.INTERNAL,
@@ -88,7 +105,7 @@ public final class PeerCheck implements Check {
                 poll.list,
                 poll.reports,
                 member.metrics().value(MemberMetric.PROPOSALS_APPLIED),
-                member.metrics().linkErrors(),
+                errors,
                 member.hasLeader(),
                 isFromKit,
                 found);
