@@ -13,6 +13,7 @@ import io.garboard.etcd.rpc.MemberListResponse;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -31,10 +32,14 @@ public final class PeerCheck implements Check {
 
     record Poll(MemberListResponse list, Map<Long, MemberReport> reports) {
 
-        /** Whether every member has reported its health, and all links are up. */
+        /** Whether every member has reported its health, none lags, and all links are up. */
         boolean isCalm() {
+            LongSummaryStatistics applied = reports.values().stream()
+                    .mapToLong(report -> health(report).getAppliedIndex())
+                    .summaryStatistics();
             return reports.size() == list.getMembersCount()
                     && !reports.isEmpty()
+                    && applied.getMax() - applied.getMin() <= ENTRIES_BEHIND_MAX
                     && reports.values().stream()
                             .allMatch(report -> !report.health().isEmpty()
                                     && report.disconnectedIds().isEmpty());

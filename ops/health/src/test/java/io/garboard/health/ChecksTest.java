@@ -204,6 +204,7 @@ class ChecksTest {
         assertThat(List.of(
                         Map.of(1L, well),
                         Map.of(1L, well, 2L, MemberReport.NONE),
+                        Map.of(1L, well, 2L, report(at(20_000))),
                         Map.of(1L, well, 2L, report(at(5), 1L))))
                 .noneMatch(reports -> new PeerCheck.Poll(list.build(), reports).isCalm());
     }
