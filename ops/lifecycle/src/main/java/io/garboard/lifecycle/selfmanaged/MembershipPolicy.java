@@ -135,12 +135,28 @@ record MembershipPolicy(
             } else if (gone.contains(learner.id()) && !candidates().isEmpty()) {
                 return remove(learner, "the learner does not respond, and another member is waiting");
             } else if (status != null && isWorking(learner) && status.getAppliedIndex() >= caughtUpIndex) {
-                return change(Kind.PROMOTE, learner.id(), List.of(), "the learner has caught up");
+                return promote(learner);
             }
         }
         return learners().isEmpty()
                 ? null
                 : new Idle("the learner at " + learners().get(0).peerUrls() + " has to catch up first");
+    }
+
+    /** Beside a pair's lost member, a third voter would take the witness away, and its failure would stop the leader. */
+    private Step promote(ClusterMember learner) {
+        for (ClusterMember voter : voters()) {
+            if (voters().size() == 2 && !connected.contains(voter.id()) && isAbandoned(voter)) {
+                return new Idle("the learner at " + learner.peerUrls() + " is promoted once member "
+                        + Long.toHexString(voter.id()) + " has been removed");
+            }
+        }
+        return change(Kind.PROMOTE, learner.id(), List.of(), "the learner has caught up");
+    }
+
+    /** Whether the member does not respond, and no running voter lists it. */
+    private boolean isAbandoned(ClusterMember member) {
+        return statusOf(member) == null && !wanted().contains(urls(member));
     }
 
     private @Nullable Step removeGone() {
@@ -150,8 +166,7 @@ record MembershipPolicy(
             if (allKnown
                     && gone.contains(member.id())
                     && !(member.learner() && member.isStarted())
-                    && statusOf(member) == null
-                    && !wanted().contains(urls(member))) {
+                    && isAbandoned(member)) {
                 return remove(member, "it is gone, and no member's --initial-cluster names it");
             }
         }

@@ -113,6 +113,23 @@ class MembershipPolicyTest {
     }
 
     @Test
+    void aPairsLostMemberIsRemovedBeforeItsSuccessorIsPromoted() {
+        answers.clear();
+        connected.clear();
+        members.subList(2, 5).clear();
+        members.set(1, new ClusterMember(3, "m3", urls(3), List.of(), false));
+        members.add(new ClusterMember(2, "m2", urls(2), List.of(), true));
+        runs(1, 2);
+        runs(2, 2);
+        assertThat(decide(10)).contains("member 3 has been removed");
+
+        isGone(3);
+        assertThat(decide(10)).isEqualTo("REMOVE 3");
+        members.remove(1);
+        assertThat(decide(10)).isEqualTo("PROMOTE 2");
+    }
+
+    @Test
     void aVoterThatWorksOrIsMerelyDownStays() {
         emptied(4);
         connected.add(4L);
