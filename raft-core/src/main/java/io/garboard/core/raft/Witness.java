@@ -59,6 +59,8 @@ public final class Witness {
     private long configIndex;
     private boolean isDeposed;
     private boolean hasFailed;
+    /** Whether the last read has failed. A full store fails only creations, and its reads are no news. */
+    private boolean wasUnread;
     /** The record that the attempt is to create. */
     private WitnessRecord next = WitnessRecord.of("", 0, Kind.UNTRIED);
 
@@ -147,9 +149,10 @@ public final class Witness {
 
     /** Reports the outcome of a {@link Read}; null if the store did not respond. */
     public void read(@Nullable WitnessRecord found) {
-        boolean isNews = hasFailed != (found == null) || (found != null && !found.equals(newest));
+        boolean isNews = wasUnread != (found == null) || (found != null && !found.equals(newest));
         calmTicks = isNews ? 0 : calmTicks;
         step = Step.IDLE;
+        wasUnread = found == null;
         hasFailed = found == null;
         if (core.log().appliedConfigIndex() != configIndex) {
             return;
@@ -240,7 +243,7 @@ public final class Witness {
     /**
      * Takes the follower's promise as a warrant, unless it is late: a release since then has ended it.
      *
-     * @param lastRecord the number of the last record that the follower has read or created
+     * @param lastRecord the number of the last record that the follower has read, or may have created
      */
     public void promised(long memberId, LogPosition upTo, long lastRecord) {
         boolean isToThisLeader = leader() != null && upTo.term() == core.term();

@@ -123,10 +123,10 @@ public final class MemberWitness implements WitnessPort, AutoCloseable {
         return pair != null && pair.otherId() == memberId;
     }
 
-    /** Returns the number of the last record that this member has read or created. */
+    /** Returns the number of the last record that this member has read, or may have created. */
     long lastRecord() {
         Pair pair = pair();
-        return pair == null ? 0 : marker.place().numberIn(pair.series());
+        return pair == null ? 0 : marker.lastRecord(pair.series());
     }
 
     private String prefixOfCluster() {

@@ -88,6 +88,9 @@ record WitnessFiles(
     boolean create(WitnessRecord record) throws IOException {
         Series series = new Series(record.series());
         String line = files.line(record);
+        if (record.kind() == Kind.ONE) {
+            marker.saveClaimed();
+        }
         // The share may have been unmounted since the read, or the name may be that of an expired record.
         boolean isNewest = files.create(series.record(record.number()), line)
                 && marker.place().holds(atPlace(series))

@@ -17,12 +17,16 @@ final class WitnessMarker {
 
     private static final String FORMAT = "[0-9a-f]{1,16}(-[0-9a-f]{1,16}){12}";
 
+    // The bits of the last field.
+    private static final int RACED = 1;
+    private static final int CLAIMED = 2;
+
     private final Markers.Wal markers;
     private final long walId;
 
     private volatile Place place = Place.NONE;
     private volatile WitnessStanding standing = WitnessStanding.NONE;
-    private volatile boolean hasRaced;
+    private volatile long flags;
     private boolean isClosed;
 
     WitnessMarker(Markers.Wal markers) throws IOException {
@@ -40,7 +44,7 @@ final class WitnessMarker {
                     new LogPosition(fields[7], fields[8]),
                     fields[9],
                     new LogPosition(fields[10], fields[11]));
-            hasRaced = fields[12] == 1;
+            flags = fields[12];
         }
     }
 
@@ -53,22 +57,39 @@ final class WitnessMarker {
     }
 
     boolean hasRaced() {
-        return hasRaced;
+        return (flags & RACED) != 0;
     }
 
     void saveRaced() throws IOException {
-        if (!hasRaced) {
+        saveFlag(RACED);
+    }
+
+    /** Notes that a claim may follow the place, whether or not this member ever learns of it. */
+    void saveClaimed() throws IOException {
+        saveFlag(CLAIMED);
+    }
+
+    private void saveFlag(int flag) throws IOException {
+        if ((flags & flag) == 0) {
             synchronized (this) {
-                write(place, standing, true);
+                write(place, standing, flags | flag);
             }
         }
+    }
+
+    /** Returns the number of the last record that this member has read, or may have created. */
+    long lastRecord(Series series) {
+        // In the reverse order of a write, so that a concurrent move of the place never lowers the result.
+        boolean hasClaimed = (flags & CLAIMED) != 0;
+        Place reached = place;
+        return reached.numberIn(series) + (hasClaimed && reached.isIn(series) ? 1 : 0);
     }
 
     void save(Place reached) throws IOException {
         // Not under the lock, so that a read that finds nothing new never waits for the disk.
         if (!reached.equals(place)) {
             synchronized (this) {
-                write(reached, standing, hasRaced);
+                write(reached, standing, flags & ~CLAIMED);
             }
         }
     }
@@ -77,7 +98,7 @@ final class WitnessMarker {
         if (!isClosed && changed.hasPromised() && !changed.promised().equals(standing.promised())) {
             markers.setPromised(true);
         }
-        write(place, changed, hasRaced);
+        write(place, changed, flags);
         if (!changed.hasPromised()) {
             markers.setPromised(false);
         }
@@ -95,7 +116,7 @@ final class WitnessMarker {
         isClosed = true;
     }
 
-    private void write(Place newPlace, WitnessStanding newStanding, boolean isRaced) throws IOException {
+    private void write(Place newPlace, WitnessStanding newStanding, long newFlags) throws IOException {
         if (isClosed) {
             throw new IOException("the member has stopped");
         }
@@ -112,11 +133,11 @@ final class WitnessMarker {
                         newStanding.barredFrom(),
                         newStanding.promised().index(),
                         newStanding.promised().term(),
-                        isRaced ? 1 : 0)
+                        newFlags)
                 .mapToObj(Long::toHexString)
                 .collect(Collectors.joining("-")));
         place = newPlace;
         standing = newStanding;
-        hasRaced = isRaced;
+        flags = newFlags;
     }
 }

@@ -251,6 +251,21 @@ class WitnessTest {
     }
 
     @Test
+    void aLoneMemberBacksOffFromAStoreThatTakesNoClaim() {
+        letTwoPromiseWithoutTheStore();
+        letOneGoOnAlone();
+        store.holdsCreations = true;
+        store.awayFor.remove(1L);
+        run(500);
+        store.held.clear();
+
+        int electionTicks = one.core().config().electionTicks();
+        run(50 * electionTicks);
+
+        assertThat(store.held).hasSizeBetween(1, 10);
+    }
+
+    @Test
     void aPromiseCountsWhileItsMemberIsStillStopping() {
         letTwoPromiseWithoutTheStore();
         run(30);

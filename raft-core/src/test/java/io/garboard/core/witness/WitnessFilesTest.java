@@ -79,10 +79,15 @@ class WitnessFilesTest {
     private static class Store extends OldStore {
         boolean overwrites;
         boolean repeatsRequests;
+        boolean losesReplies;
 
         @Override
         public boolean createExclusive(String name, byte[] content) throws IOException {
-            return (files.putIfAbsent(name, content) == null && !repeatsRequests) || overwrites;
+            boolean isCreated = files.putIfAbsent(name, content) == null;
+            if (losesReplies) {
+                throw new IOException("timed out");
+            }
+            return (isCreated && !repeatsRequests) || overwrites;
         }
 
         /** Leaves an empty mount point, and returns the share. */
@@ -161,6 +166,19 @@ class WitnessFilesTest {
     void theTrialPassesInAStoreThatBothSeeAndLeavesNoProbe() throws Exception {
         assertThat(afterTrial(two).record().kind()).isEqualTo(Kind.TRIED);
         assertThat(store.files).hasSize(4);
+    }
+
+    @Test
+    void aClaimWhoseOutcomeIsUnknownCountsAsTheLastRecordAfterARestart() throws Exception {
+        long released = arm(SERIES);
+        assertThat(one.files().marker().lastRecord(SERIES)).isEqualTo(released);
+
+        store.losesReplies = true;
+        assertThatThrownBy(() -> one.files().create(claim(released + 1, 1))).hasMessage("timed out");
+        assertThat(one.files().marker().lastRecord(SERIES)).isEqualTo(released + 1);
+
+        assertThat(one.read().namesOnly(1)).isTrue();
+        assertThat(one.files().marker().lastRecord(SERIES)).isEqualTo(released + 1);
     }
 
     @Test
