@@ -3,13 +3,17 @@ package io.garboard.conformance.limits;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.MessageLite;
 import io.garboard.conformance.etcdctl.Certificates;
 import io.garboard.conformance.harness.Await;
 import io.garboard.conformance.harness.Binaries;
 import io.garboard.conformance.harness.BusyServers;
+import io.garboard.conformance.harness.ClusterProcesses;
 import io.garboard.conformance.harness.EncryptionFiles;
 import io.garboard.conformance.harness.EtcdClient;
 import io.garboard.conformance.harness.Insist;
+import io.garboard.conformance.harness.Minio;
+import io.garboard.conformance.harness.PeerLinks;
 import io.garboard.conformance.harness.ProcessLimits;
 import io.garboard.conformance.harness.Prometheus;
 import io.garboard.conformance.harness.ServerKind;
@@ -40,6 +44,7 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -60,6 +65,8 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -69,7 +76,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Everything that takes memory at once, with the heap of a 256 MiB container. {@code -Dcgroup=DIR -Dlauncher=FILE} runs a package's
+ * Everything that takes memory at once, with the heap of a 256 MiB container. The member is self-managed, encrypts Secrets,
+ * and saves and tests encrypted backups in S3, as a kit's does. {@code -Dcgroup=DIR -Dlauncher=FILE} runs a package's
  * {@code bin/garboard} in that cgroup instead, with the crowd on mutual TLS, whose handshakes take minutes.
  * {@code -Dseed=N} gives another mix.
  */
@@ -91,8 +99,30 @@ class MemoryLimitTest {
 
     private final int tlsPort = ServerProcess.somePort();
     private Certificates certificates;
+    private @Nullable Minio minio;
 
-    private ServerProcess launch(String... moreFlags) throws IOException, InterruptedException {
+    @AfterEach
+    void stopMinio() {
+        if (minio != null) {
+            minio.close();
+        }
+    }
+
+    /** @param encryptedPrefixes none for the default */
+    private ServerProcess launch(String... encryptedPrefixes) throws IOException, InterruptedException {
+        minio = new Minio(directory.resolve("minio"));
+        EncryptionFiles encryption = new EncryptionFiles(directory);
+        encryption.configure(List.of(encryptedPrefixes));
+        Path backupKey = directory.resolve("backup.key");
+        encryption.keyring("init-local", "--file", backupKey.toString());
+        Path backups = Files.writeString(
+                directory.resolve("backup.yaml"),
+                minio.storeConfig() + "full: 1m\ntest: 1m\nkeyService: {provider: local, keyFile: " + backupKey
+                        + "}\n");
+        return launchWith("--self-managed", encryption.flag(), "--backup-config=" + backups);
+    }
+
+    private ServerProcess launchWith(String... moreFlags) throws IOException, InterruptedException {
         certificates = new Certificates(directory);
         certificates.sign("any");
         ServerProcess server = ServerProcess.launch(
@@ -115,9 +145,10 @@ class MemoryLimitTest {
         return server;
     }
 
+    /** Without backups: beside them, the member refuses to delete so many keys at once. */
     @Test
     void aFullMemberRestartsAndDeletesEverything() throws Exception {
-        try (ServerProcess server = launch();
+        try (ServerProcess server = launchWith();
                 Prometheus prometheus = Prometheus.watching(directory, List.of(server))) {
             long keys;
             try (EtcdClient client = server.connect()) {
@@ -172,9 +203,7 @@ class MemoryLimitTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void streamsThatPauseBetweenFragmentsLoseNoEvent(boolean encrypted) throws Exception {
-        EncryptionFiles encryption = new EncryptionFiles(directory);
-        encryption.configure(List.of(REPORTS));
-        try (ServerProcess server = encrypted ? launch(encryption.flag()) : launch();
+        try (ServerProcess server = encrypted ? launch(REPORTS) : launch();
                 EtcdClient writer = server.connect();
                 EtcdClient paused = EtcdClient.withSmallWindow(server.clientPort())) {
             List<PausedWatch> watches = new ArrayList<>();
@@ -254,6 +283,50 @@ class MemoryLimitTest {
             }
         } finally {
             readers.shutdownNow();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 60})
+    void concurrentReadsOfOneLargeSecretAreAllServed(int connections) throws Exception {
+        PutRequest secret = put("/registry/secrets/default/large", 1_000_000);
+        RangeRequest get = RangeRequest.newBuilder().setKey(secret.getKey()).build();
+        TxnRequest txn = TxnRequest.newBuilder()
+                .addSuccess(RequestOp.newBuilder().setRequestRange(get))
+                .build();
+        List<EtcdClient> clients = new ArrayList<>();
+        try (ServerProcess server = launch()) {
+            Stream.generate(server::connect).limit(connections).forEach(clients::add);
+            write(server, clients.getFirst(), secret);
+            List<Future<? extends MessageLite>> responses = new ArrayList<>();
+            for (int i = 0; i < 180; i++) {
+                var kv = clients.get(i % connections).kvFuture();
+                responses.add(i < 120 ? kv.range(get) : kv.txn(txn));
+            }
+            for (var response : responses) {
+                assertThat(response.get().getSerializedSize()).isGreaterThan(1_000_000);
+            }
+        } finally {
+            clients.forEach(EtcdClient::close);
+        }
+    }
+
+    /** Each response to a heartbeat lets the leader queue more entries. This heap is that of 192 MiB. */
+    @Test
+    void aLeaderOutlivesAFollowerThatGetsOnlyHeartbeats() throws Exception {
+        try (PeerLinks links = new PeerLinks();
+                ClusterProcesses cluster = ClusterProcesses.launch(
+                        links,
+                        Collections.nCopies(3, ServerKind.firstUnderTest()),
+                        member -> member.environment(Map.of("_JAVA_OPTIONS", "-Xmx56m -XX:+ExitOnOutOfMemoryError")))) {
+            ServerProcess leader = cluster.leader();
+            links.loseLargePackets(cluster.followers().getFirst().name());
+            try (EtcdClient client = leader.connect()) {
+                for (int i = 0; i < 150; i++) {
+                    write(leader, client, put(REPORTS + "large", 1_000_000));
+                }
+            }
+            cluster.members().forEach(member -> assertThat(member.epitaph()).isEmpty());
         }
     }
 
@@ -363,9 +436,7 @@ class MemoryLimitTest {
     @Tag("slow")
     void watchedSecretsOfAnySizeAreAllDelivered() throws Exception {
         String key = "/registry/secrets/default/release";
-        EncryptionFiles encryption = new EncryptionFiles(directory);
-        encryption.configure(List.of("/registry/secrets/"));
-        try (ServerProcess server = launch(encryption.flag());
+        try (ServerProcess server = launch();
                 EtcdClient client = server.connect();
                 EtcdClient frozen = server.connect()) {
             long revision =
