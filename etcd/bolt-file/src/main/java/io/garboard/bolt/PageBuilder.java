@@ -82,7 +82,8 @@ final class PageBuilder {
         }
         int end = Math.addExact(contentBytes, Math.addExact(key.length, valueBytes));
         if (end > content.capacity()) {
-            ByteBuffer larger = ByteBuffer.allocate(Math.max(end, (int) Math.min(2L * content.capacity(), 1 << 30)));
+            // Not doubled: a value just above the last one would take twice its size.
+            ByteBuffer larger = ByteBuffer.allocate(Math.max(end, end + end / 8));
             larger.put(content.limit(contentBytes).position(0));
             content = larger;
         }

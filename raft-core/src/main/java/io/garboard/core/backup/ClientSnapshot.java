@@ -11,6 +11,7 @@ import io.garboard.core.service.SnapshotStream;
 import io.garboard.core.storage.BackendView;
 import io.garboard.core.storage.BufferedStorage;
 import io.garboard.core.storage.UncheckedBackendFailure;
+import io.garboard.core.task.HeapLimit;
 import io.garboard.core.task.Supervisor;
 import io.garboard.core.task.Worker;
 import io.garboard.etcd.rpc.SnapshotResponse;
@@ -32,7 +33,7 @@ import org.slf4j.event.Level;
  * Streams one snapshot to a client as etcd does: the database page by page, then its SHA-256.
  *
  * <p>One backend view is read twice, first only to count the pages, because the first page holds that count. The worker
- * pauses while {@link #CHUNKS_MAX} chunks are queued, so a slow client costs no thread and little memory. However, the
+ * pauses while {@link #QUEUED_BYTES_MAX} are queued, so a slow client costs no thread and little memory. However, the
  * backend cannot reuse the view's space meanwhile.
  *
  * <p>One task at a time runs on the worker, and only that task reads the view. This object's lock publishes the read
@@ -45,7 +46,9 @@ final class ClientSnapshot implements SnapshotStream {
     private static final Logger LOG = LoggerFactory.getLogger(ClientSnapshot.class);
 
     private static final int CHUNK_BYTES = 32 * BoltWriter.PAGE_BYTES;
-    private static final int CHUNKS_MAX = 16;
+    /** In bytes, since a large row makes a chunk of its own size. */
+    private static final long QUEUED_BYTES_MAX = Math.min(2 << 20, HeapLimit.SNAPSHOT_QUEUE.value());
+
     /** The most rows in one task on the worker: about a millisecond's worth, so that other tasks get to run. */
     private static final int ROWS_PER_TURN = 1024;
 
@@ -87,6 +90,7 @@ final class ClientSnapshot implements SnapshotStream {
 
     // Guarded by this.
     private final ArrayDeque<SnapshotResponse> ready = new ArrayDeque<>();
+    private long readyBytes;
     private boolean working;
     /** Whether a read task is scheduled but has not started yet. */
     private boolean scheduled;
@@ -133,6 +137,7 @@ final class ClientSnapshot implements SnapshotStream {
         SnapshotResponse next;
         synchronized (this) {
             next = ready.pollFirst();
+            readyBytes -= next == null ? 0 : next.getBlob().size();
             idleSeconds = 0;
         }
         scheduleRead();
@@ -188,7 +193,7 @@ final class ClientSnapshot implements SnapshotStream {
         long index = appliedIndex.getAsLong();
         long pauseNanos;
         synchronized (this) {
-            if (working || scheduled || closed || allRead || ready.size() > CHUNKS_MAX / 2) {
+            if (working || scheduled || closed || allRead || readyBytes > QUEUED_BYTES_MAX / 2) {
                 return;
             }
             scheduled = true;
@@ -362,7 +367,7 @@ final class ClientSnapshot implements SnapshotStream {
     }
 
     private synchronized boolean isQueueFull() {
-        return ready.size() >= CHUNKS_MAX;
+        return readyBytes >= QUEUED_BYTES_MAX;
     }
 
     /** Starts the second pass, which writes the pages, now that the first pass has counted them. */
@@ -388,7 +393,7 @@ final class ClientSnapshot implements SnapshotStream {
                 .setBlob(ByteString.copyFrom(chunker.finish()))
                 .build();
         synchronized (this) {
-            ready.add(digest);
+            enqueue(digest);
             allRead = true;
         }
     }
@@ -400,8 +405,11 @@ final class ClientSnapshot implements SnapshotStream {
                 .setRemainingBytes(leftBytes)
                 .setBlob(UnsafeByteOperations.unsafeWrap(chunk))
                 .build();
-        synchronized (this) {
-            ready.add(response);
-        }
+        enqueue(response);
+    }
+
+    private synchronized void enqueue(SnapshotResponse response) {
+        ready.add(response);
+        readyBytes += response.getBlob().size();
     }
 }

@@ -333,6 +333,17 @@ class SavedStateTest {
     }
 
     @Test
+    void largeRowsDoNotEnlargeTheQueue() throws Exception {
+        WriteBatch batch = new WriteBatch();
+        for (long revision = REVISIONS + 2; revision < REVISIONS + 22; revision++) {
+            batch.put(Tables.KEY, Revision.key(revision, 0), new byte[1_000_000]);
+        }
+        DirectCommits.commit(backend, batch);
+
+        assertThat(Files.size(save())).isGreaterThan(20_000_000);
+    }
+
+    @Test
     void abandonedSnapshotStreamsAreReleased() throws Exception {
         ClientSnapshots snapshots = snapshots();
         for (int i = 0; i < 20; i++) {

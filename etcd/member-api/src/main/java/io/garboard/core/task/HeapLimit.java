@@ -33,6 +33,8 @@ public enum HeapLimit {
     DELETE_EVENTS(1, 16),
     /** The entries that wait to be sent to one member. */
     PEER_QUEUE(1, 8),
+    /** The chunks that wait for the reader of one snapshot, such as a backup. */
+    SNAPSHOT_QUEUE(1, 64),
     /** The default size of the cache of decrypted values, which lies outside the heap. */
     DECRYPTED_VALUES(1, 8),
     UPSTREAM_WATCHES(1, 2),
