@@ -48,7 +48,6 @@ public final class MemberEncryption implements EncryptionRules.Source, AutoClose
     private final DecryptedValueCache cache;
     private final ValueCipher cipher;
     private final EncryptionMetrics metrics = new EncryptionMetrics();
-    private final ThreadLocal<KeyValueRow> rowViews = ThreadLocal.withInitial(KeyValueRow::new);
     private final Worker timer;
     private final Poller controller;
     private final ClearSecrets clearSecrets;
@@ -212,7 +211,8 @@ public final class MemberEncryption implements EncryptionRules.Source, AutoClose
             return row;
         }
         try {
-            KeyValueRow view = rowViews.get().read(row, 0, row.length);
+            // A reused view would keep the last row of every thread in memory.
+            KeyValueRow view = new KeyValueRow().read(row, 0, row.length);
             byte[] plain = now.decryptStored(view);
             if (plain == null && held != null && wasEncrypted(view, held)) {
                 throw new UnreadableRowException(
