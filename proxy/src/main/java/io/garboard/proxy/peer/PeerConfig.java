@@ -70,15 +70,15 @@ public record PeerConfig(
      *
      * @param queuedMessages the capacity of each stream's send queue; further messages are dropped
      * @param controlBytes the capacity of the control stream's queue; see {@link StreamKind}
-     * @param bulkBytes the capacity of the bulk stream's queue; an empty queue accepts one larger message
+     * @param bulkBytes the capacity of the bulk stream's queue, which its last message may exceed
      * @param frameBytes the largest message that is sent or accepted
      * @param callsInFlight the maximum number of concurrent calls
      */
     public record Limits(int queuedMessages, int controlBytes, int bulkBytes, int frameBytes, int callsInFlight) {
 
-        /** A stalled connection fills the bulk queue with resends. A healthy one needs Raft's 4 MiB in flight, and an entry. */
+        /** A stalled connection fills the bulk queue with resends. A healthy one needs Raft's 4 MiB in flight, and their framing. */
         public static final Limits DEFAULT =
-                new Limits(4096, 4 << 20, Math.clamp(HeapLimit.PEER_QUEUE.value(), 6 << 20, 32 << 20), 256 << 20, 4096);
+                new Limits(4096, 4 << 20, Math.clamp(HeapLimit.PEER_QUEUE.value(), 5 << 20, 32 << 20), 256 << 20, 4096);
 
         public Limits {
             if (queuedMessages < 1 || controlBytes < 1 || bulkBytes < 1 || frameBytes < 1 || callsInFlight < 1) {

@@ -54,6 +54,16 @@ class SendQueueTest {
         assertThat(queue.offer(large(6_000))).isNotEqualTo(SendQueue.Offer.QUEUED);
     }
 
+    /** As with a raised {@code --max-request-bytes}. */
+    @Test
+    void aMessageAboveTheLimitMayFollowOthers() {
+        SendQueue queue = new SendQueue(10, 100, 5_000);
+        queue.open();
+        assertThat(queue.offer(SMALL)).isEqualTo(SendQueue.Offer.QUEUED);
+        assertThat(queue.offer(large(4_000))).isEqualTo(SendQueue.Offer.QUEUED);
+        assertThat(queue.offer(SMALL)).isEqualTo(SendQueue.Offer.DROPPED_FIRST);
+    }
+
     @Test
     void aBatchIsFilledUpToItsSize() {
         SendQueue queue = new SendQueue(10, 1000, 1000);
