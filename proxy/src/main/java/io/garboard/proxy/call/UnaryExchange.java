@@ -5,6 +5,8 @@ import io.garboard.core.error.EtcdError;
 import io.garboard.core.row.ResponseBuffer;
 import io.garboard.core.service.KvService;
 import io.garboard.core.service.ResponseCallback;
+import io.garboard.etcd.rpc.LeaseLeasesRequest;
+import io.garboard.etcd.rpc.LeaseTimeToLiveRequest;
 import io.garboard.etcd.rpc.RangeRequest;
 import io.garboard.etcd.rpc.TxnRequest;
 import io.garboard.etcd.wire.TxnResponse;
@@ -34,7 +36,7 @@ public final class UnaryExchange<I extends MessageLite, O extends MessageLite> e
     /** Sends the next part of a large response. Set while the previous part is still being written. */
     private @Nullable Runnable nextPart;
 
-    /** The request, if it only reads keys and so may be repeated. */
+    /** The request, if it only reads keys or leases, and so may be repeated. */
     private @Nullable I read;
 
     UnaryExchange(Opening<O> opening, Predicate<I> servedByLearner, UnaryHandler<I, O> handler) {
@@ -60,7 +62,10 @@ public final class UnaryExchange<I extends MessageLite, O extends MessageLite> e
             later(EndpointFailover.PAUSE_MILLIS, () -> end(EndpointFailover.TRY_ANOTHER));
             return;
         }
-        if (message instanceof RangeRequest || (message instanceof TxnRequest txn && KvService.isReadOnly(txn))) {
+        if (message instanceof RangeRequest
+                || message instanceof LeaseLeasesRequest
+                || message instanceof LeaseTimeToLiveRequest
+                || (message instanceof TxnRequest txn && KvService.isReadOnly(txn))) {
             read = message;
         }
         counted = true;
@@ -113,16 +118,13 @@ public final class UnaryExchange<I extends MessageLite, O extends MessageLite> e
         });
     }
 
-    /** Drops a response that found no room, and repeats its read once even a long one may begin. */
+    /** Drops a response that found no room, and repeats its read once there is some. */
     private void readAgain(I request) {
         if (rows != null) {
             rows.clear();
             rows = null;
         }
-        Runnable again = () -> laterOnEventLoop(() -> handler.handle(context(), request, this));
-        if (transport.connection().isFree(true, again)) {
-            again.run();
-        }
+        transport.connection().awaitRoomToKeep(() -> laterOnEventLoop(() -> handler.handle(context(), request, this)));
     }
 
     @Override

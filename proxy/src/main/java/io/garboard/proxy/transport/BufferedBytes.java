@@ -37,7 +37,8 @@ final class BufferedBytes {
 
     void countResponses(long changeBytes) {
         long now = responseBytes.addAndGet(changeBytes);
-        if (changeBytes < 0 && now < max && !waitingReaders.isEmpty()) {
+        boolean leftHardLimit = now / 2 < max && (now - changeBytes) / 2 >= max;
+        if (changeBytes < 0 && (now < max || leftHardLimit) && !waitingReaders.isEmpty()) {
             waitingReaders.forEach(connection -> {
                 // Remove the connection before waking it, since it registers again if it finds no room.
                 if (waitingReaders.remove(connection)) {
@@ -68,13 +69,9 @@ final class BufferedBytes {
         return (responseBytes.get() - addedBytes) / 2 >= max;
     }
 
-    /** Registers the connection to be woken once, when there is room for responses. Does not block. */
+    /** Registers the connection to be woken once, when responses fall below the limit or below twice that. */
     void await(ClientConnection connection) {
         waitingReaders.add(connection);
-        if (!isFullOfResponses() && waitingReaders.remove(connection)) {
-            // Room may have become free before the connection was registered.
-            connection.advanceLater();
-        }
     }
 
     /** Undoes {@link #await}. */

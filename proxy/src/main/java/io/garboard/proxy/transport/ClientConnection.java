@@ -23,7 +23,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ClientConnection implements ResponseRoom {
 
-    private record WaitingRead(boolean isLong, Runnable retry) {}
+    /** @param wasDropped whether the read has run before, and {@link #mayKeep} has refused its response */
+    private record WaitingRead(boolean isLong, boolean wasDropped, Runnable retry) {}
 
     private static final AttributeKey<ClientConnection> KEY = AttributeKey.valueOf(ClientConnection.class, "client");
 
@@ -255,7 +256,7 @@ public final class ClientConnection implements ResponseRoom {
         }
         try {
             eventLoop.execute(() -> {
-                waitingReads.add(new WaitingRead(isLong, retry));
+                waitingReads.add(new WaitingRead(isLong, false, retry));
                 globalBuffers.waitingReads.incrementAndGet();
                 advance();
             });
@@ -264,6 +265,20 @@ public final class ClientConnection implements ResponseRoom {
             return true;
         }
         return false;
+    }
+
+    /**
+     * Runs {@code retry} once the response that {@link #mayKeep} has refused could be kept. It does not wait like a long
+     * read, nor behind one, since other clients' gets can keep the global limit exceeded for ever.
+     */
+    public void awaitRoomToKeep(Runnable retry) {
+        waitingReads.addFirst(new WaitingRead(false, true, retry));
+        globalBuffers.waitingReads.incrementAndGet();
+        advanceLater();
+    }
+
+    private boolean hasRoom(WaitingRead read) {
+        return hasRoom(read.isLong) && admits(!read.wasDropped || !globalBuffers.isAtHardLimitWithout(0));
     }
 
     private boolean hasRoom(boolean isLong) {
@@ -422,7 +437,7 @@ public final class ClientConnection implements ResponseRoom {
     }
 
     private void advanceReads() {
-        while (!waitingReads.isEmpty() && hasRoom(waitingReads.element().isLong)) {
+        while (!waitingReads.isEmpty() && hasRoom(waitingReads.element())) {
             globalBuffers.waitingReads.decrementAndGet();
             waitingReads.remove().retry.run();
         }
@@ -430,6 +445,10 @@ public final class ClientConnection implements ResponseRoom {
         // memory. Otherwise, advance() runs again when this connection sends a response or closes.
         if (!closing && !waitingReads.isEmpty() && waitingBytes(waitingReads.element().isLong) < maxBytes) {
             globalBuffers.await(this);
+            if (hasRoom(waitingReads.element())) {
+                // Room has become free before the connection was registered.
+                advanceLater();
+            }
         }
     }
 }

@@ -179,6 +179,27 @@ final class ClientConnectionTest {
         assertThat(reads).containsExactly("long");
     }
 
+    /** Slow clients can keep the shared limit exceeded for ever, and a long read of the same client waits meanwhile. */
+    @Test
+    void aDroppedGetIsRepeatedAsSoonAsItsResponseWouldBeKept() {
+        ClientConnection slow = connection();
+        slow.unsent(8 * ONE_BYTES);
+        List<String> reads = new ArrayList<>();
+        assertThat(connection.isFree(true, () -> reads.add("long"))).isFalse();
+        runLoop();
+        connection.awaitRoomToKeep(() -> reads.add("dropped"));
+        runLoop();
+        assertThat(reads).isEmpty();
+
+        slow.unsent(-ONE_BYTES);
+        runLoop();
+        assertThat(reads).containsExactly("dropped");
+
+        slow.unsent(-4 * ONE_BYTES);
+        runLoop();
+        assertThat(reads).containsExactly("dropped", "long");
+    }
+
     /**
      * Clients that all read more than there is room for, on threads that free it while others take it: each is served in
      * the end. Who woke up to find the room taken again was once forgotten.
