@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.service.ResponseCallback;
+import io.garboard.core.service.Responses;
 import io.garboard.etcd.rpc.LeaseGrantRequest;
 import io.garboard.etcd.rpc.LeaseGrantResponse;
 import io.garboard.etcd.rpc.LeaseLeasesRequest;
@@ -12,10 +13,13 @@ import io.garboard.etcd.rpc.LeaseLeasesResponse;
 import io.garboard.etcd.rpc.LeaseTimeToLiveRequest;
 import io.garboard.etcd.rpc.LeaseTimeToLiveResponse;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -24,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 class LeaseListMemoryTest {
 
     private static final int LISTED = 500;
+    private static final int REQUESTS = 20;
     private static final long ROOM_FOR_A_FEW_LISTS = 64 << 10;
     private static final long ROOM_FOR_NO_LIST = 8 << 10;
 
@@ -94,19 +99,20 @@ class LeaseListMemoryTest {
         return callback -> member.get().lease().timeToLive(INTERNAL, request, callback);
     }
 
-    /** Repeats a request for a stalled event loop until it is refused. Then resumes the loop, and asks once more. */
+    /** Asks for more lists than fit, for an event loop that sends one at a time. Then asks once more. */
     private static <T> T afterAStalledEventLoop(Consumer<ResponseCallback<T>> request) throws Exception {
         BlockingQueue<Runnable> eventLoop = new LinkedBlockingQueue<>();
-        int asked = 0;
-        while (!EtcdError.TOO_MANY_REQUESTS.equals(
-                Response.refusalOf(queuingOn(eventLoop, request)).orElse(null))) {
-            assertThat(++asked).as("requests without a refusal").isLessThan(100);
+        List<CompletableFuture<T>> lists = Stream.generate(() -> Responses.ask(queuingOn(eventLoop, request)))
+                .limit(REQUESTS)
+                .toList();
+        while (!lists.stream().allMatch(CompletableFuture::isDone) || !eventLoop.isEmpty()) {
+            assertThat(eventLoop).as("unsent lists").hasSizeLessThan(REQUESTS / 2);
+            Runnable release = eventLoop.poll(10, TimeUnit.MILLISECONDS);
+            if (release != null) {
+                release.run();
+            }
         }
-        assertThat(asked).isPositive();
-        // Any one release makes room. Each is queued just after its response, so it may still be on its way.
-        for (Runnable task = eventLoop.poll(60, TimeUnit.SECONDS); task != null; task = eventLoop.poll()) {
-            task.run();
-        }
+        assertThat(lists).allSatisfy(list -> assertThat(list).isCompleted());
         return Response.persistently(request);
     }
 

@@ -230,8 +230,11 @@ public final class RaftLeaseService implements LeaseService {
                         PeerResponse::getLeaseTimeToLive,
                         attempt -> timeToLive(context, peerRequest, attempt),
                         request.getKeys() ? Set.of(EtcdError.TOO_MANY_REQUESTS) : Set.of()),
-                callback.then(
-                        found -> reads.readAndRespond(budget -> forClient(context, request, found, budget), callback)));
+                callback.then(found -> reads.readAndRespond(
+                        budget -> forClient(context, request, found, budget),
+                        callback,
+                        // Ask the leader again, or each waiting request would hold its copy of the keys.
+                        () -> timeToLive(context, request, callback))));
     }
 
     /** Converts the leader's response, if the caller may read its keys and there is memory to hold them. */
@@ -265,8 +268,9 @@ public final class RaftLeaseService implements LeaseService {
             ResponseCallback<PeerLeaseTimeToLiveResponse> callback) {
         proposals.readIndex(callback, () -> {
             // A lease may have a million keys, so wait until the connection has room for a large response.
-            if (context.room().isFree(peerRequest.getKeys(), () -> timeToLive(context, peerRequest, callback))) {
-                reads.readAndRespond(budget -> findAsPrimary(peerRequest, budget), callback);
+            Runnable again = () -> timeToLive(context, peerRequest, callback);
+            if (context.room().isFree(peerRequest.getKeys(), again)) {
+                reads.readAndRespond(budget -> findAsPrimary(peerRequest, budget), callback, again);
             }
         });
     }
@@ -296,8 +300,9 @@ public final class RaftLeaseService implements LeaseService {
     public void leases(
             RequestContext context, LeaseLeasesRequest request, ResponseCallback<LeaseLeasesResponse> callback) {
         proposals.readIndex(callback, () -> {
-            if (context.room().isFree(true, () -> leases(context, request, callback))) {
-                reads.readAndRespond(budget -> list(context, budget), callback);
+            Runnable again = () -> leases(context, request, callback);
+            if (context.room().isFree(true, again)) {
+                reads.readAndRespond(budget -> list(context, budget), callback, again);
             }
         });
     }

@@ -16,7 +16,6 @@ import io.garboard.spi.storage.StorageException;
 import io.garboard.spi.storage.StorageException.Kind;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.LongSupplier;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -143,19 +142,15 @@ final class ReadThreads implements AutoCloseable {
         }
     }
 
-    /** Runs a read on the calling thread, and passes on its refusal if it finds no memory. */
-    <T> void readAndRespond(Read<T> read, ResponseCallback<T> callback) {
-        readAndRespond(read, callback, null);
-    }
-
-    private <T> void readAndRespond(Read<T> read, ResponseCallback<T> callback, @Nullable Runnable again) {
+    /** Runs a read on the calling thread. If only other responses leave it no memory, runs {@code again} in its turn. */
+    <T> void readAndRespond(Read<T> read, ResponseCallback<T> callback, Runnable again) {
         ResponseBudget budget = ResponseBudget.ofReader(budgets);
         try {
             Result<T> result = read.execute(budget);
             EtcdError error = result.error();
             if (error == null) {
                 callback.succeed(result.value());
-            } else if (again != null && budget.contendedBytes() > 0) {
+            } else if (budget.contendedBytes() > 0) {
                 turns.await(budget.contendedBytes(), again, callback, error);
             } else {
                 callback.fail(error);
