@@ -8,7 +8,7 @@ import io.garboard.core.service.KubernetesPrefixes;
  *
  * @param reservePercent the room above the quota that Kubernetes may use; 0 gives etcd's behaviour
  * @param prefixQuotas proposed to the cluster while this member leads
- * @param heapBytes the maximum heap size
+ * @param heapBytes the maximum heap size, less what backups take
  */
 public record SpaceConfig(
         int reservePercent,

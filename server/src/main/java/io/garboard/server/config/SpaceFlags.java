@@ -3,6 +3,7 @@ package io.garboard.server.config;
 import com.google.protobuf.ByteString;
 import io.garboard.core.command.PrefixQuotas;
 import io.garboard.core.quota.SpaceConfig;
+import io.garboard.core.task.HeapBudget;
 import io.garboard.core.service.KubernetesPrefixes;
 import io.garboard.server.flags.FlagValues;
 import java.util.List;
@@ -23,11 +24,12 @@ final class SpaceFlags {
     private SpaceFlags() {}
 
     static SpaceConfig read(FlagValues flags) throws ConfigException {
+        boolean hasBackups = !flags.declinesBackups() && flags.path("backup-config") != null;
         return new SpaceConfig(
                 BoundedFlags.number(flags, "quota-reserve-percent", 0, 50),
                 kubernetes(flags),
                 prefixQuotas(limited(flags, "prefix-quota")),
-                Runtime.getRuntime().maxMemory(),
+                Runtime.getRuntime().maxMemory() - (hasBackups ? HeapBudget.BACKUP_BYTES : 0),
                 flags.bool("auto-defrag"));
     }
 

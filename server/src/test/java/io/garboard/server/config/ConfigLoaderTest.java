@@ -347,6 +347,15 @@ class ConfigLoaderTest {
         assertThat(quotas.getQuotas(0).getLimitBytes()).isEqualTo(bytes);
     }
 
+    @Test
+    void backupsTakeTheirHeapOutOfTheBudget() throws Exception {
+        long heapBytes = Runtime.getRuntime().maxMemory();
+        assertThat(member(load()).space().heapBytes()).isEqualTo(heapBytes);
+        assertThat(member(load("--backup-config=none")).space().heapBytes()).isEqualTo(heapBytes);
+        assertThat(member(load("--backup-config=backup.yaml")).space().heapBytes())
+                .isEqualTo(heapBytes - (8 << 20));
+    }
+
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             --prefix-quota=/a/              | PREFIX=SIZE

@@ -23,6 +23,12 @@ public final class HeapBudget {
     /** The minimum heap for requests, however much keys and clients use: two values of etcd's maximum size. */
     public static final long REQUEST_BYTES_MIN = 3 << 20;
 
+    /**
+     * The heap that a member with backups keeps out of its budget. A full backup, a change file and the restore test's
+     * two downloads can be open at once, and each has an encrypted segment of 1 MiB twice.
+     */
+    public static final long BACKUP_BYTES = 8 << 20;
+
     public enum Part {
         /** The key index and the leases. */
         KEYS,

@@ -115,6 +115,13 @@ public final class ServerProcess implements AutoCloseable {
         return new ServerProcess(kind, ProcessLimits.ofHeap(512), ClusterSeat.alone(), List.of(), List.of(extraFlags));
     }
 
+    /** The same for one that may take no more than this. */
+    public static ServerProcess prepare(
+            ServerKind kind, ProcessLimits limits, List<String> moreClientUrls, String... extraFlags)
+            throws IOException {
+        return new ServerProcess(kind, limits, ClusterSeat.alone(), moreClientUrls, List.of(extraFlags));
+    }
+
     /** Starts a server and waits until it serves. */
     public static ServerProcess launch(ServerKind kind, String... extraFlags) throws IOException {
         return launch(kind, List.of(), extraFlags);
@@ -130,7 +137,7 @@ public final class ServerProcess implements AutoCloseable {
     public static ServerProcess launch(
             ServerKind kind, ProcessLimits limits, List<String> moreClientUrls, String... extraFlags)
             throws IOException {
-        return launch(new ServerProcess(kind, limits, ClusterSeat.alone(), moreClientUrls, List.of(extraFlags)));
+        return launch(prepare(kind, limits, moreClientUrls, extraFlags));
     }
 
     /** Starts a server with little memory, and waits until it serves. */

@@ -119,25 +119,20 @@ class MemoryLimitTest {
                 directory.resolve("backup.yaml"),
                 minio.storeConfig() + "full: 1m\ntest: 1m\nkeyService: {provider: local, keyFile: " + backupKey
                         + "}\n");
-        return launchWith("--self-managed", encryption.flag(), "--backup-config=" + backups);
-    }
-
-    private ServerProcess launchWith(String... moreFlags) throws IOException, InterruptedException {
         certificates = new Certificates(directory);
         certificates.sign("any");
-        ServerProcess server = ServerProcess.launch(
+        ServerProcess server = ServerProcess.prepare(
                 ServerKind.firstUnderTest(),
                 new ProcessLimits(72, 92, 0),
                 List.of("https://127.0.0.1:" + tlsPort),
-                Stream.concat(
-                                Stream.of(
-                                        "--cert-file=" + certificates.path("any.crt"),
-                                        "--key-file=" + certificates.path("any.key"),
-                                        "--trusted-ca-file=" + certificates.path("ca.crt")),
-                                Stream.of(moreFlags))
-                        .toArray(String[]::new));
-        server.stop();
-        server.environment(Map.of("JDK_JAVA_OPTIONS", "-XX:+ExitOnOutOfMemoryError"));
+                "--cert-file=" + certificates.path("any.crt"),
+                "--key-file=" + certificates.path("any.key"),
+                "--trusted-ca-file=" + certificates.path("ca.crt"),
+                "--self-managed",
+                encryption.flag(),
+                "--backup-config=" + backups);
+        // As the launcher sets them for this heap.
+        server.environment(Map.of("JDK_JAVA_OPTIONS", "-XX:+ExitOnOutOfMemoryError -Xmn12m"));
         if (CGROUP != null) {
             server.release(Binaries.launcherInCgroup(directory));
         }
@@ -145,10 +140,9 @@ class MemoryLimitTest {
         return server;
     }
 
-    /** Without backups: beside them, the member refuses to delete so many keys at once. */
     @Test
     void aFullMemberRestartsAndDeletesEverything() throws Exception {
-        try (ServerProcess server = launchWith();
+        try (ServerProcess server = launch();
                 Prometheus prometheus = Prometheus.watching(directory, List.of(server))) {
             long keys;
             try (EtcdClient client = server.connect()) {
