@@ -36,7 +36,8 @@ final class SendQueue {
 
     synchronized Offer offer(Message message) {
         int size = sizes.sizeBytes(message);
-        // The last message may exceed the limit, as it may exceed Raft's window. So no entry is too large to follow others.
+        // The last message may exceed the limit, as it may exceed Raft's window. So no entry is too large to follow
+        // others.
         boolean fits = waiting.size() < maxMessages && waitingBytes < maxBytes;
         if (open && fits && size <= maxMessageBytes) {
             waiting.add(message);
