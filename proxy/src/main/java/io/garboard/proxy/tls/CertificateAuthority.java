@@ -5,6 +5,7 @@ import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
+import java.security.MessageDigest;
 import java.security.PrivateKey;
 import java.security.spec.ECGenParameterSpec;
 import java.security.spec.PKCS8EncodedKeySpec;
@@ -14,14 +15,15 @@ import java.time.Instant;
 import java.util.Base64;
 import java.util.List;
 import org.bouncycastle.asn1.x500.X500Name;
+import org.bouncycastle.asn1.x509.AuthorityKeyIdentifier;
 import org.bouncycastle.asn1.x509.BasicConstraints;
 import org.bouncycastle.asn1.x509.Certificate;
 import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
 import org.bouncycastle.asn1.x509.Extension;
 import org.bouncycastle.asn1.x509.KeyPurposeId;
 import org.bouncycastle.asn1.x509.KeyUsage;
-import org.bouncycastle.cert.X509v3CertificateBuilder;
-import org.bouncycastle.cert.jcajce.JcaX509ExtensionUtils;
+import org.bouncycastle.asn1.x509.SubjectKeyIdentifier;
+import org.bouncycastle.asn1.x509.SubjectPublicKeyInfo;
 
 /** Issues P-256 or RSA certificates that are valid for ten years. The CA's own is valid for thirty. */
 public final class CertificateAuthority {
@@ -75,10 +77,10 @@ public final class CertificateAuthority {
 
     private static Issued selfSigned(X500Name name, KeyPair pair, Instant notBefore, Instant now)
             throws IOException, GeneralSecurityException {
-        X509v3CertificateBuilder builder = builder(name, name, pair, notBefore, now.plus(VALIDITY.multipliedBy(3)))
+        CertificateDraft draft = draft(name, name, pair, notBefore, now.plus(VALIDITY.multipliedBy(3)))
                 .addExtension(Extension.basicConstraints, true, new BasicConstraints(true))
                 .addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign | KeyUsage.cRLSign));
-        return sign(builder, pair.getPrivate(), pair);
+        return sign(draft, pair.getPrivate(), pair);
     }
 
     /**
@@ -126,22 +128,22 @@ public final class CertificateAuthority {
         try {
             Certificate issuer = Certificate.getInstance(der(own.certificate));
             KeyPair pair = rsa ? newRsaKeyPair() : newKeyPair();
-            X509v3CertificateBuilder builder = builder(
+            CertificateDraft draft = draft(
                             issuer.getSubject(), new X500Name(subject), pair, notBefore(now), now.plus(VALIDITY))
                     .addExtension(Extension.basicConstraints, true, new BasicConstraints(false))
                     .addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.digitalSignature))
                     .addExtension(
                             Extension.authorityKeyIdentifier,
                             false,
-                            new JcaX509ExtensionUtils().createAuthorityKeyIdentifier(issuer.getSubjectPublicKeyInfo()));
+                            new AuthorityKeyIdentifier(keyId(issuer.getSubjectPublicKeyInfo())));
             KeyPurposeId[] purposes = {KeyPurposeId.id_kp_clientAuth};
             if (!hosts.isEmpty()) {
                 purposes = new KeyPurposeId[] {KeyPurposeId.id_kp_serverAuth, KeyPurposeId.id_kp_clientAuth};
-                builder.addExtension(Extension.subjectAlternativeName, false, SelfSigned.names(hosts));
+                draft.addExtension(Extension.subjectAlternativeName, false, SelfSigned.names(hosts));
             }
-            builder.addExtension(Extension.extendedKeyUsage, false, new ExtendedKeyUsage(purposes));
+            draft.addExtension(Extension.extendedKeyUsage, false, new ExtendedKeyUsage(purposes));
             return sign(
-                    builder, KeyFactory.getInstance("EC").generatePrivate(new PKCS8EncodedKeySpec(der(own.key))), pair);
+                    draft, KeyFactory.getInstance("EC").generatePrivate(new PKCS8EncodedKeySpec(der(own.key))), pair);
         } catch (GeneralSecurityException | IllegalArgumentException e) {
             throw new IOException("cannot issue a certificate for " + subject + ": " + e.getMessage(), e);
         }
@@ -168,19 +170,23 @@ public final class CertificateAuthority {
         return generator.generateKeyPair();
     }
 
-    private static X509v3CertificateBuilder builder(
+    private static CertificateDraft draft(
             X500Name issuer, X500Name subject, KeyPair pair, Instant notBefore, Instant notAfter)
             throws IOException, GeneralSecurityException {
-        return SelfSigned.builder(issuer, subject, pair.getPublic(), notBefore, notAfter)
-                .addExtension(
-                        Extension.subjectKeyIdentifier,
-                        false,
-                        new JcaX509ExtensionUtils().createSubjectKeyIdentifier(pair.getPublic()));
+        SubjectPublicKeyInfo key =
+                SubjectPublicKeyInfo.getInstance(pair.getPublic().getEncoded());
+        return new CertificateDraft(issuer, subject, pair.getPublic(), notBefore, notAfter)
+                .addExtension(Extension.subjectKeyIdentifier, false, new SubjectKeyIdentifier(keyId(key)));
     }
 
-    private static Issued sign(X509v3CertificateBuilder builder, PrivateKey signer, KeyPair subject)
+    /** The first method of RFC 5280, section 4.2.1.2. It must not change: an extended CA keeps its identifier. */
+    private static byte[] keyId(SubjectPublicKeyInfo key) throws GeneralSecurityException {
+        return MessageDigest.getInstance("SHA-1").digest(key.getPublicKeyData().getBytes());
+    }
+
+    private static Issued sign(CertificateDraft draft, PrivateKey signer, KeyPair subject)
             throws IOException, GeneralSecurityException {
-        byte[] certificate = SelfSigned.sign(builder, signer);
+        byte[] certificate = draft.sign(signer);
         return new Issued(
                 SelfSigned.pem("CERTIFICATE", certificate), SelfSigned.pem("PRIVATE KEY", KeyEncodings.pkcs8(subject)));
     }

@@ -1,6 +1,8 @@
 package io.garboard.proxy.tls;
 
 import com.amazon.corretto.crypto.provider.AmazonCorrettoCryptoProvider;
+import java.security.NoSuchAlgorithmException;
+import java.security.PrivateKey;
 import java.security.Provider;
 import java.security.Security;
 import java.util.Locale;
@@ -17,9 +19,12 @@ public final class NativeCrypto {
     private static final String NAME = "GarboardNative";
 
     /**
-     * The algorithms that AWS-LC takes over. PKCS #1 v1.5, which signs most certificates, is omitted: it is cheap to
-     * verify, and the JDK accepts more encodings.
+     * PKCS #1 v1.5, with which Armeria tries every RSA key. AWS-LC only signs with it: certificates are cheap to verify, and
+     * the JDK accepts more encodings.
      */
+    private static final String SIGNS_ONLY = "SIGNATURE.SHA256WITHRSA";
+
+    /** The algorithms that AWS-LC takes over. */
     private static final Set<String> SERVICES = Set.of(
             "CIPHER.AES/GCM/NOPADDING",
             "SIGNATURE.RSASSA-PSS",
@@ -72,9 +77,31 @@ public final class NativeCrypto {
 
         @Override
         public @Nullable Service getService(String type, String algorithm) {
-            return SERVICES.contains((type + "." + algorithm).toUpperCase(Locale.ROOT))
-                    ? library.getService(type, algorithm)
-                    : null;
+            String name = (type + "." + algorithm).toUpperCase(Locale.ROOT);
+            if (name.equals(SIGNS_ONLY)) {
+                return new ForPrivateKeys(library.getService(type, algorithm));
+            }
+            return SERVICES.contains(name) ? library.getService(type, algorithm) : null;
+        }
+    }
+
+    /** The JDK chooses a signature's provider when it gets the key, and passes a public key on to the next one. */
+    private static final class ForPrivateKeys extends Provider.Service {
+        private final Provider.Service service;
+
+        ForPrivateKeys(Provider.Service service) {
+            super(service.getProvider(), service.getType(), service.getAlgorithm(), service.getClassName(), null, null);
+            this.service = service;
+        }
+
+        @Override
+        public boolean supportsParameter(Object key) {
+            return key instanceof PrivateKey;
+        }
+
+        @Override
+        public Object newInstance(@Nullable Object parameter) throws NoSuchAlgorithmException {
+            return service.newInstance(parameter);
         }
     }
 }

@@ -3,21 +3,16 @@ package io.garboard.proxy.tls;
 import io.garboard.spi.files.DurableFiles;
 import io.netty.util.NetUtil;
 import java.io.IOException;
-import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
-import java.security.PrivateKey;
-import java.security.PublicKey;
-import java.security.SecureRandom;
 import java.security.spec.ECGenParameterSpec;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Base64;
-import java.util.Date;
 import java.util.List;
 import javax.security.auth.x500.X500Principal;
 import org.bouncycastle.asn1.DEROctetString;
@@ -29,10 +24,6 @@ import org.bouncycastle.asn1.x509.GeneralName;
 import org.bouncycastle.asn1.x509.GeneralNames;
 import org.bouncycastle.asn1.x509.KeyPurposeId;
 import org.bouncycastle.asn1.x509.KeyUsage;
-import org.bouncycastle.cert.X509v3CertificateBuilder;
-import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
-import org.bouncycastle.operator.OperatorCreationException;
-import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 
 /** The self-signed certificate of {@code --auto-tls}, which is generated once and kept in the data directory. */
 public final class SelfSigned {
@@ -78,7 +69,7 @@ public final class SelfSigned {
             generator.initialize(new ECGenParameterSpec("secp256r1"));
             KeyPair pair = generator.generateKeyPair();
             X500Name name = X500Name.getInstance(NAME.getEncoded());
-            var builder = builder(
+            CertificateDraft draft = new CertificateDraft(
                             name,
                             name,
                             pair.getPublic(),
@@ -93,9 +84,9 @@ public final class SelfSigned {
                         KeyPurposeId.id_kp_serverAuth, KeyPurposeId.id_kp_clientAuth
                     }));
             if (!hosts.isEmpty()) {
-                builder.addExtension(Extension.subjectAlternativeName, false, names(hosts));
+                draft.addExtension(Extension.subjectAlternativeName, false, names(hosts));
             }
-            byte[] certificate = sign(builder, pair.getPrivate());
+            byte[] certificate = draft.sign(pair.getPrivate());
             DurableFiles.write(
                     keyFile, pem("PRIVATE KEY", pair.getPrivate().getEncoded()).getBytes(StandardCharsets.US_ASCII));
             DurableFiles.write(certFile, pem("CERTIFICATE", certificate).getBytes(StandardCharsets.US_ASCII));
@@ -122,23 +113,5 @@ public final class SelfSigned {
     /** An empty file counts as missing, because an older release could leave one after a power failure. */
     private static boolean isMissing(Path file) throws IOException {
         return Files.notExists(file) || Files.size(file) == 0;
-    }
-
-    /** Begins a certificate with a random serial number. */
-    static X509v3CertificateBuilder builder(
-            X500Name issuer, X500Name subject, PublicKey key, Instant notBefore, Instant notAfter) {
-        BigInteger serial = new BigInteger(127, new SecureRandom()).setBit(0);
-        return new JcaX509v3CertificateBuilder(issuer, serial, Date.from(notBefore), Date.from(notAfter), subject, key);
-    }
-
-    /** Returns the certificate in DER. {@code signer} is a P-256 key. */
-    static byte[] sign(X509v3CertificateBuilder builder, PrivateKey signer)
-            throws IOException, GeneralSecurityException {
-        try {
-            return builder.build(new JcaContentSignerBuilder("SHA256withECDSA").build(signer))
-                    .getEncoded();
-        } catch (OperatorCreationException e) {
-            throw new GeneralSecurityException(e.getMessage(), e);
-        }
     }
 }

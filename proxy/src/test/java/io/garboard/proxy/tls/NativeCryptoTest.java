@@ -184,24 +184,55 @@ class NativeCryptoTest {
     @MethodSource("signers")
     void everyKeyCompletesAHandshake(String name, KeyPair pair) throws Exception {
         X500Name subject = new X500Name("CN=test");
-        byte[] der = SelfSigned.sign(
-                SelfSigned.builder(subject, subject, pair.getPublic(), Instant.EPOCH, Instant.EPOCH)
-                        .addExtension(Extension.basicConstraints, true, new BasicConstraints(false)),
-                keys("EC", new ECGenParameterSpec("secp256r1")).getPrivate());
+        byte[] der = new CertificateDraft(subject, subject, pair.getPublic(), Instant.EPOCH, Instant.EPOCH)
+                .addExtension(Extension.basicConstraints, true, new BasicConstraints(false))
+                .sign(keys("EC", new ECGenParameterSpec("secp256r1")).getPrivate());
         TlsConfig config = TlsConfig.of(Path.of("cert"), Path.of("key"));
         assertThatCode(() -> TlsEngine.verifyKeyPair(TlsKeyPair.of(pair.getPrivate(), parse(der)), config, true))
                 .doesNotThrowAnyException();
     }
 
-    @Test
-    void tokensAreSignedWithAKeyThatAwsLcRejects(@TempDir Path directory) throws Exception {
+    @ParameterizedTest
+    @ValueSource(strings = {"PS256", "RS256"})
+    void tokensAreSignedWithAKeyThatAwsLcRejects(String method, @TempDir Path directory) throws Exception {
         byte[] key = rsa(2048, BigInteger.TWO.pow(40).nextProbablePrime())
                 .getPrivate()
                 .getEncoded();
         Path file = Files.writeString(directory.resolve("key"), SelfSigned.pem("PRIVATE KEY", key));
-        JwtTokens tokens = JwtTokens.of("PS256", null, file, Duration.ofMinutes(5), () -> 0);
+        JwtTokens tokens = JwtTokens.of(method, null, file, Duration.ofMinutes(5), () -> 0);
         AuthInfo user = new AuthInfo("root", 7);
         assertThat(tokens.parse(tokens.sign(user)).user()).isEqualTo(user);
+    }
+
+    @Test
+    void signsWithPkcs1AndLeavesVerifyingToTheJdk() throws Exception {
+        KeyPair pair = rsa(2048, RSAKeyGenParameterSpec.F4);
+        Signature signer = Signature.getInstance("SHA256withRSA");
+        signer.initSign(pair.getPrivate());
+        signer.update(MESSAGE);
+        Signature verifier = Signature.getInstance("SHA256withRSA");
+        verifier.initVerify(pair.getPublic());
+        verifier.update(MESSAGE);
+
+        assertThat(verifier.verify(signer.sign())).isTrue();
+        assertThat(signer.getProvider().getName()).isEqualTo(NATIVE);
+        assertThat(verifier.getProvider().getName()).isEqualTo("SunRsaSign");
+    }
+
+    @Test
+    void theRsaKeyOfAnotherCertificateIsRefusedAsSuch() throws Exception {
+        X500Name subject = new X500Name("CN=test");
+        byte[] der = new CertificateDraft(
+                        subject,
+                        subject,
+                        rsa(2048, RSAKeyGenParameterSpec.F4).getPublic(),
+                        Instant.EPOCH,
+                        Instant.EPOCH)
+                .addExtension(Extension.basicConstraints, true, new BasicConstraints(false))
+                .sign(keys("EC", new ECGenParameterSpec("secp256r1")).getPrivate());
+        PrivateKey other = rsa(2048, RSAKeyGenParameterSpec.F4).getPrivate();
+
+        assertThatThrownBy(() -> TlsKeyPair.of(other, parse(der))).hasMessageContaining("does not match");
     }
 
     @Test

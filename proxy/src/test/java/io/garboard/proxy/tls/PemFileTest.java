@@ -33,6 +33,7 @@ import org.bouncycastle.asn1.x9.X962Parameters;
 import org.bouncycastle.asn1.x9.X9ECParameters;
 import org.bouncycastle.asn1.x9.X9ObjectIdentifiers;
 import org.bouncycastle.cert.X509v3CertificateBuilder;
+import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -149,8 +150,9 @@ class PemFileTest {
     private List<PemFile> certificateFiles(SubjectPublicKeyInfo subjectKey) throws Exception {
         X500Name name = new X500Name("CN=leaf");
         Date epoch = Date.from(Instant.EPOCH);
-        byte[] der = SelfSigned.sign(
-                new X509v3CertificateBuilder(name, BigInteger.ONE, epoch, epoch, name, subjectKey), pair.privateKey());
+        byte[] der = new X509v3CertificateBuilder(name, BigInteger.ONE, epoch, epoch, name, subjectKey)
+                .build(new JcaContentSignerBuilder("SHA256withECDSA").build(pair.privateKey()))
+                .getEncoded();
         return List.of(
                 file(SelfSigned.pem("CERTIFICATE", der), UTF_8),
                 PemFile.read(Files.write(dir.resolve("file.der"), der)));
