@@ -120,6 +120,21 @@ class LauncherLimitsTest {
                 .doesNotContain("UseSerialGC");
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "server, -Xmx1g, server",
+        "etcd, -Xmx1g, server",
+        "status, -Xmx1g, classes",
+        "proxy, -Xmx1g, classes",
+        "server, -javaagent:a.jar, classes",
+        "server, --add-opens=java.base/java.nio=ALL-UNNAMED, classes",
+        "server, -XX:StartFlightRecording, classes"
+    })
+    void aMemberGetsTheLinkedArchiveIfTheJvmTakesIt(String command, String options, String archive, @TempDir Path root)
+            throws Exception {
+        assertThat(launch(root, "0::/", "memory.max", "max", options, command)).contains("/app/" + archive + ".jsa");
+    }
+
     @Test
     void aRelativePathWorksWithAnExportedCdpath(@TempDir Path root) throws Exception {
         String jar = "-jar " + root.toRealPath() + "/app/garboard.jar";

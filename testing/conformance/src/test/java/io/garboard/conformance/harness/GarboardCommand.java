@@ -34,10 +34,6 @@ public final class GarboardCommand {
         if (!BusyServers.useC2()) {
             options.add(CHEAP_JIT);
             options.add(CHEAP_SELF_TEST);
-            String archive = System.getProperty("archive");
-            if (archive != null) {
-                options.add("-XX:SharedArchiveFile=" + archive);
-            }
         }
         options.addAll(configured(""));
         String launcher = Binaries.launcher().orElseThrow().toString();
