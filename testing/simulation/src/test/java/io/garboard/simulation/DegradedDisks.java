@@ -119,11 +119,16 @@ final class DegradedDisks {
                 }
                 mustWait = () -> victim.life == null
                         && (isHolder
-                                || (standing(other).hasPromised()
-                                        && !standing(other).hasWarrant())
+                                || (!standing(other).hasWarrant()
+                                        && (standing(other).hasPromised() || isNamedAlone(victim)))
                                 || simulation.witness.bucket().newest().contains("UNTRIED"));
             }
         }
         return true;
+    }
+
+    /** A pair that has become whole without its store leaves the claim standing, and only the disks know better. */
+    private boolean isNamedAlone(SimulatedMember member) {
+        return simulation.witness.bucket().newest().contains(" ONE " + Long.toHexString(member.id) + " ");
     }
 }
