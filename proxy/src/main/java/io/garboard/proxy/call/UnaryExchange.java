@@ -107,7 +107,7 @@ public final class UnaryExchange<I extends MessageLite, O extends MessageLite> e
                     respond(GrpcErrors.status(EtcdError.STOPPED), null);
                 } else if (connection.mayKeep(sizeBytes, context().isProposed())) {
                     respond(Status.OK, response);
-                } else if (read != null) {
+                } else if (read != null && isOpen()) {
                     readAgain(read);
                 } else {
                     respond(GrpcErrors.status(droppedResponseError(response)), null);

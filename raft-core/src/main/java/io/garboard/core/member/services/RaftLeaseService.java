@@ -266,13 +266,11 @@ public final class RaftLeaseService implements LeaseService {
             RequestContext context,
             PeerLeaseTimeToLiveRequest peerRequest,
             ResponseCallback<PeerLeaseTimeToLiveResponse> callback) {
-        proposals.readIndex(callback, () -> {
-            // A lease may have a million keys, so wait until the connection has room for a large response.
-            Runnable again = () -> timeToLive(context, peerRequest, callback);
-            if (context.room().isFree(peerRequest.getKeys(), again)) {
-                reads.readAndRespond(budget -> findAsPrimary(peerRequest, budget), callback, again);
-            }
-        });
+        // A lease may have a million keys, so their list counts as a long read.
+        proposals.readIndex(
+                callback,
+                () -> reads.readNow(
+                        context, peerRequest.getKeys(), budget -> findAsPrimary(peerRequest, budget), callback));
     }
 
     private Result<PeerLeaseTimeToLiveResponse> findAsPrimary(
@@ -299,12 +297,7 @@ public final class RaftLeaseService implements LeaseService {
     @Override
     public void leases(
             RequestContext context, LeaseLeasesRequest request, ResponseCallback<LeaseLeasesResponse> callback) {
-        proposals.readIndex(callback, () -> {
-            Runnable again = () -> leases(context, request, callback);
-            if (context.room().isFree(true, again)) {
-                reads.readAndRespond(budget -> list(context, budget), callback, again);
-            }
-        });
+        proposals.readIndex(callback, () -> reads.readNow(context, true, budget -> list(context, budget), callback));
     }
 
     private Result<LeaseLeasesResponse> list(RequestContext context, ResponseBudget budget) {

@@ -107,7 +107,8 @@ final class ReadThreads implements AutoCloseable {
         return result;
     }
 
-    private <T> void readNow(RequestContext context, boolean isLong, Read<T> read, ResponseCallback<T> callback) {
+    /** Runs a read on the calling thread, unless it must wait for room on its connection, or for its turn. */
+    <T> void readNow(RequestContext context, boolean isLong, Read<T> read, ResponseCallback<T> callback) {
         if (context.isEnded()) {
             callback.fail(EtcdError.REQUEST_CANCELED);
         } else if (context.room().isFree(isLong, () -> read(context, isLong, read, callback))) {
