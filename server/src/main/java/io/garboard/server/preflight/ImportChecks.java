@@ -3,6 +3,7 @@ package io.garboard.server.preflight;
 import io.garboard.core.datadir.DataDir;
 import io.garboard.core.quota.MemoryLimit;
 import io.garboard.core.restore.StoppedEtcd;
+import io.garboard.core.task.HeapBudget;
 import io.garboard.encryption.config.KeyServiceCatalog;
 import io.garboard.lifecycle.startup.DirState;
 import io.garboard.lifecycle.startup.EtcdImport;
@@ -99,11 +100,12 @@ public record ImportChecks(ServerConfig config) {
     }
 
     public String memory(long keys, long availableBytes) throws IOException {
-        long suggestedBytes =
-                Math.max(MEMORY_BYTES_MIN, MemoryLimit.suggestedContainerBytes(keys * INDEX_BYTES_PER_KEY, 0));
+        // Each byte of the index needs three of the heap.
+        long indexBytes =
+                keys * INDEX_BYTES_PER_KEY + (config.backupConfig() == null ? 0 : HeapBudget.BACKUP_BYTES / 3);
+        long suggestedBytes = Math.max(MEMORY_BYTES_MIN, MemoryLimit.suggestedContainerBytes(indexBytes, 0));
         // The suggested size allows the keys to double, so require only the size suggested for half as many.
-        if (availableBytes
-                < Math.max(MEMORY_BYTES_MIN, MemoryLimit.suggestedContainerBytes(keys * INDEX_BYTES_PER_KEY / 2, 0))) {
+        if (availableBytes < Math.max(MEMORY_BYTES_MIN, MemoryLimit.suggestedContainerBytes(indexBytes / 2, 0))) {
             throw new IOException((availableBytes >> 20) + " MiB are too little for " + keys
                     + " keys: raise the memory limit to " + (suggestedBytes >> 20) + "Mi");
         }
