@@ -127,6 +127,7 @@ class LauncherLimitsTest {
         "status, -Xmx1g, classes",
         "proxy, -Xmx1g, classes",
         "server, -javaagent:a.jar, classes",
+        "server, -Dcom.sun.management.jmxremote, classes",
         "server, --add-opens=java.base/java.nio=ALL-UNNAMED, classes",
         "server, -XX:StartFlightRecording, classes"
     })
