@@ -100,6 +100,37 @@ class WitnessTest extends SelfManagedMembers {
         }
     }
 
+    @Test
+    void theSurvivorOutlivesASuccessorAtANewAddress() throws Exception {
+        usePeerTls();
+        useBackups();
+        flags.add("--witness");
+        prepare(ServerKind.GARBOARD_LMDB, ServerKind.GARBOARD_LMDB);
+        ServerProcess survivor = members.get(0);
+        ServerProcess lost = members.get(1);
+        configure("");
+        start(survivor);
+        start(lost);
+        awaitRedundancy();
+        lost.kill();
+        Directories.delete(wal(lost));
+        putOnce(survivor, "k1");
+
+        prepare(ServerKind.GARBOARD_LMDB);
+        members.remove(1).close();
+        ServerProcess successor = members.get(1);
+        configure("");
+        start(successor);
+        awaitLog(survivor, "the learner has caught up");
+        awaitReadyz(successor, "[+]self_managed ok");
+        successor.kill();
+        putOnce(survivor, "k2");
+
+        start(successor);
+        awaitRedundancy();
+        assertThat(keys(successor)).containsExactly("k1", "k2");
+    }
+
     private static void restore(String backups, ServerProcess into) throws Exception {
         Tool.GARBOARD.output(
                 "backup",
