@@ -299,6 +299,10 @@ public final class BackendRestore {
         UnversionedRows unversioned = new UnversionedRows(before, after, toRevision);
         unversioned.warning().ifPresent(warnings::add);
         for (Table table : ClientSnapshots.UNVERSIONED_TABLES) {
+            if (table.equals(Tables.LEASE)) {
+                new RestoredLeases(before, after, toRevision).writeTo(loader);
+                continue;
+            }
             Map<ByteString, ByteString> rows = unversioned.of(table);
             if (table.equals(Tables.ALARM) && !imports) {
                 // The alarms name members of the old cluster. The new members raise their own.

@@ -50,7 +50,7 @@ public final class BackendLoader {
         }
     }
 
-    /** Adds a row. The keys of each table must be in ascending order. */
+    /** Adds a row. Keys in ascending order load fastest, and fill the backend's pages. */
     public void put(Table table, byte[] key, byte[] value) throws BackendFailure {
         batch.put(table, key, value);
         commitIfFull();
