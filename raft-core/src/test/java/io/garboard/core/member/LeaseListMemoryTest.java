@@ -4,6 +4,7 @@ import static io.garboard.core.service.RequestContext.INTERNAL;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.garboard.core.error.EtcdError;
+import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.ResponseCallback;
 import io.garboard.core.service.Responses;
 import io.garboard.etcd.rpc.LeaseGrantRequest;
@@ -75,6 +76,16 @@ class LeaseListMemoryTest {
         start(ROOM_FOR_NO_LIST);
         long id = leaseWithKeys();
         assertThat(Response.lastingErrorOf(keysOf(id, cluster.follower()))).isEqualTo(EtcdError.TOO_MANY_REQUESTS);
+    }
+
+    @Test
+    void noListIsBuiltForAClientThatHasGone() throws Exception {
+        start(ROOM_FOR_A_FEW_LISTS);
+        RequestContext gone = new RequestContext(1, INTERNAL.caller(), Long.MAX_VALUE);
+        gone.end();
+        assertThat(Response.<LeaseLeasesResponse>lastingErrorOf(callback ->
+                        cluster.leader().get().lease().leases(gone, LeaseLeasesRequest.getDefaultInstance(), callback)))
+                .isEqualTo(EtcdError.REQUEST_CANCELED);
     }
 
     private long grant() {

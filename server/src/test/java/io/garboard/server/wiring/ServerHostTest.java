@@ -194,6 +194,17 @@ class ServerHostTest {
         check(true, flag);
     }
 
+    @Test
+    void anImportNeedsMoreMemoryWithBackups() throws Exception {
+        String flag = "--backup-config="
+                + Files.writeString(
+                        directory.resolve("backup.yaml"), "store: {type: directory, path: '" + directory + "'}");
+
+        assertThat(new ImportChecks(config()).memory(65_000, 256 << 20)).isNotEmpty();
+        assertThatThrownBy(() -> new ImportChecks(config(flag)).memory(65_000, 256 << 20))
+                .hasMessageContaining("raise the memory limit");
+    }
+
     /** No listener opens on that address, which is reserved for documentation. */
     @Test
     void anOpenPeerPortRefusesOnlyABootstrap() throws Exception {
