@@ -10,7 +10,6 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -48,19 +47,14 @@ public final class BackupCheck implements Check {
         return writer;
     }
 
-    /** Returns the backup writer's health, if it is among the reports. */
-    public static Optional<MemberHealth> writerAmong(Collection<MemberReport> reports) {
-        return reports.stream()
-                .map(PeerCheck::health)
-                .filter(health -> health.getBackupSavedMillis() > 0 || health.getLacksBackup())
-                .max(Comparator.comparingLong(MemberHealth::getBackupSavedMillis));
-    }
-
     @Override
     public void run(Consumer<Problem> found) {
         Collection<MemberReport> all = reports.get();
-        MemberHealth known =
-                writerAmong(all).orElse(EndedBackupsCheck.areOff(all) ? MemberHealth.getDefaultInstance() : writer);
+        MemberHealth known = all.stream()
+                .map(PeerCheck::health)
+                .filter(health -> health.getBackupSavedMillis() > 0 || health.getLacksBackup())
+                .max(Comparator.comparingLong(MemberHealth::getBackupSavedMillis))
+                .orElse(EndedBackupsCheck.areOff(all) ? MemberHealth.getDefaultInstance() : writer);
         writer = known;
         // Skip the check while a member has not reported its health: it may be the backup writer.
         if (metrics.series(MetricNames.BACKUP_SAVED).isEmpty()

@@ -13,7 +13,6 @@ import io.garboard.etcd.rpc.MemberListResponse;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
-import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -23,35 +22,17 @@ import java.util.stream.Collectors;
 /** Polls the other members in the background, and reports members that are down, broken links and local lag. */
 public final class PeerCheck implements Check {
     private static final long POLL_NANOS = TimeUnit.SECONDS.toNanos(2);
-    /** A poll holds up Raft's messages for milliseconds, since its code is seldom compiled. */
-    private static final long CALM_POLL_NANOS = TimeUnit.SECONDS.toNanos(10);
-
     private static final int ENTRIES_BEHIND_MAX = 10_000;
 
     private static final LinkError NO_RESPONSE = new LinkError(LinkError.Kind.OTHER, "no response");
 
-    record Poll(MemberListResponse list, Map<Long, MemberReport> reports) {
-
-        /** Whether every member has reported its health, none lags, and all links are up. */
-        boolean isCalm() {
-            LongSummaryStatistics applied = reports.values().stream()
-                    .mapToLong(report -> health(report).getAppliedIndex())
-                    .summaryStatistics();
-            return reports.size() == list.getMembersCount()
-                    && !reports.isEmpty()
-                    && applied.getMax() - applied.getMin() <= ENTRIES_BEHIND_MAX
-                    && reports.values().stream()
-                            .allMatch(report -> !report.health().isEmpty()
-                                    && report.disconnectedIds().isEmpty());
-        }
-    }
+    private record Poll(MemberListResponse list, Map<Long, MemberReport> reports) {}
 
     private final Member member;
     private final boolean isFromKit;
     private final LongSupplier nanoClock;
     private volatile Poll last = new Poll(MemberListResponse.getDefaultInstance(), Map.of());
     private long polledNanos;
-    private Map<Long, LinkError> polledErrors = Map.of();
 
     public PeerCheck(Member member, LongSupplier nanoClock) {
         this(member, false, nanoClock);
@@ -93,11 +74,8 @@ public final class PeerCheck implements Check {
 
     @Override
     public void run(Consumer<Problem> found) {
-        Map<Long, LinkError> errors = member.metrics().linkErrors();
-        boolean isCalm = last.isCalm() && errors.equals(polledErrors) && member.hasLeader();
-        if (nanoClock.getAsLong() - polledNanos >= (isCalm ? CALM_POLL_NANOS : POLL_NANOS)) {
+        if (nanoClock.getAsLong() - polledNanos >= POLL_NANOS) {
             polledNanos = nanoClock.getAsLong();
-            polledErrors = errors;
             member.cluster()
                     .memberList(
                             RequestContext.INTERNAL,
@@ -110,7 +88,7 @@ public final class PeerCheck implements Check {
                 poll.list,
                 poll.reports,
                 member.metrics().value(MemberMetric.PROPOSALS_APPLIED),
-                errors,
+                member.metrics().linkErrors(),
                 member.hasLeader(),
                 isFromKit,
                 found);

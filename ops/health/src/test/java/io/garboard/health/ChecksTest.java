@@ -192,24 +192,6 @@ class ChecksTest {
     }
 
     @Test
-    void peersArePolledSeldomOnlyWhileAllHaveReportedAndAreLinked() {
-        MemberListResponse.Builder list = MemberListResponse.newBuilder();
-        assertThat(new PeerCheck.Poll(list.build(), Map.of()).isCalm()).isFalse();
-        list.addMembersBuilder().setID(1);
-        list.addMembersBuilder().setID(2);
-        MemberReport well = report(at(5));
-
-        assertThat(new PeerCheck.Poll(list.build(), Map.of(1L, well, 2L, well)).isCalm())
-                .isTrue();
-        assertThat(List.of(
-                        Map.of(1L, well),
-                        Map.of(1L, well, 2L, MemberReport.NONE),
-                        Map.of(1L, well, 2L, report(at(20_000))),
-                        Map.of(1L, well, 2L, report(at(5), 1L))))
-                .noneMatch(reports -> new PeerCheck.Poll(list.build(), reports).isCalm());
-    }
-
-    @Test
     void aKitsDeadMachineIsReplacedThroughTheKit() {
         MemberListResponse.Builder list = MemberListResponse.newBuilder();
         list.addMembersBuilder().setID(2).setName("m2");

@@ -75,7 +75,7 @@ final class PeerCalls {
         }
         try {
             PeerResponse parsed = PeerResponse.parseFrom(response.content().array());
-            // The health checks ask every member for its version every few seconds, with or without a leader.
+            // The health checks ask every member for its version every two seconds, with or without a leader.
             link.releaseReported(client, parsed.getVersion().getGarboardVersion());
             callback.respond(parsed);
         } catch (InvalidProtocolBufferException e) {

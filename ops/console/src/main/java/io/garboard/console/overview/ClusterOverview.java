@@ -75,7 +75,6 @@ public final class ClusterOverview {
         var voters = members.stream().filter(listed -> !listed.getIsLearner()).toList();
         facts.addTo(
                 overview,
-                reports.values(),
                 member.alarms().size(),
                 voters.size(),
                 voters.stream()

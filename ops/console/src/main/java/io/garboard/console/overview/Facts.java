@@ -2,15 +2,12 @@ package io.garboard.console.overview;
 
 import io.garboard.console.wire.MemberHealth;
 import io.garboard.console.wire.OverviewResponse;
-import io.garboard.core.service.MemberReport;
 import io.garboard.core.service.MetricNames;
 import io.garboard.core.service.WitnessStatus;
-import io.garboard.health.BackupCheck;
 import io.garboard.health.MetricReader;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.util.Collection;
 import java.util.function.Supplier;
 
 /** Produces the cluster overview's lines on redundancy, backups, encryption, space and certificates. Thread-safe. */
@@ -20,14 +17,8 @@ public record Facts(
     /** This member's view of the witness, and the number of members that report it as ready. */
     record Witnessed(WitnessStatus own, long readyMembers) {}
 
-    void addTo(
-            OverviewResponse.Builder overview,
-            Collection<MemberReport> reports,
-            int alarms,
-            long voters,
-            long reachable,
-            Witnessed witness) {
-        MemberHealth writer = BackupCheck.writerAmong(reports).orElseGet(backupWriter);
+    void addTo(OverviewResponse.Builder overview, int alarms, long voters, long reachable, Witnessed witness) {
+        MemberHealth writer = backupWriter.get();
         overview.setBackupSavedMillis(writer.getBackupSavedMillis())
                 .setEncrypted(metrics.value(MetricNames.ENCRYPTION_ENABLED) == 1)
                 .setQuotaUsedBytes((long) metrics.value(MetricNames.QUOTA_USED))

@@ -5,11 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.garboard.console.wire.Fact;
 import io.garboard.console.wire.MemberHealth;
 import io.garboard.console.wire.OverviewResponse;
-import io.garboard.core.service.MemberReport;
-import io.garboard.core.service.MemberSoftware;
 import io.garboard.core.service.WitnessStatus;
 import java.time.Instant;
-import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
@@ -39,30 +36,10 @@ class FactsTest {
                 .startsWith("tolerates " + tolerated);
     }
 
-    @Test
-    void theWritersFreshReportGoesBeforeTheRememberedOne() {
-        MemberHealth remembered = MemberHealth.newBuilder()
-                .setBackupSavedMillis(1)
-                .setBackupSavedRevision(5)
-                .build();
-        MemberHealth fresh = remembered.toBuilder()
-                .setBackupSavedMillis(2)
-                .setBackupSavedRevision(9)
-                .build();
-        var report = new MemberReport(new MemberSoftware("1", "lmdb"), List.of(), fresh.toByteString());
-        var witness = new Facts.Witnessed(new WitnessStatus(WitnessStatus.State.OFF, "", ""), 0);
-        OverviewResponse.Builder overview = OverviewResponse.newBuilder();
-
-        new Facts(_ -> Map.of(), true, () -> remembered, () -> Instant.ofEpochMilli(2))
-                .addTo(overview, List.of(report), 0, 1, 1, witness);
-
-        assertThat(overview.getFactsList()).anyMatch(fact -> fact.getText().contains("up to revision 9"));
-    }
-
     private static Map<String, String> facts(MemberHealth writer, int voters, int reachable, Facts.Witnessed witness) {
         OverviewResponse.Builder overview = OverviewResponse.newBuilder();
         new Facts(_ -> Map.of(), true, () -> writer, () -> Instant.EPOCH)
-                .addTo(overview, List.of(), 0, voters, reachable, witness);
+                .addTo(overview, 0, voters, reachable, witness);
         return overview.getFactsList().stream().collect(Collectors.toMap(Fact::getName, Fact::getText));
     }
 
