@@ -136,7 +136,7 @@ class AgedBackupTest {
     /** Stopped, with the heap of a 256 MiB container, or in a real one. */
     private ServerProcess smallMember() throws IOException {
         ServerProcess member =
-                ServerProcess.launch(ServerKind.firstUnderTest(), new ProcessLimits(72, 92, 0), List.of());
+                ServerProcess.launch(ServerKind.firstUnderTest(), new ProcessLimits(72, 56, 0), List.of());
         member.kill();
         if (System.getProperty("cgroup") != null) {
             member.release(Binaries.launcherInCgroup(directory));

@@ -70,7 +70,7 @@ class TenantsTest {
         List<String> urls = List.of("https://127.0.0.1:" + ServerProcess.somePort());
         try (ServerProcess server = ServerProcess.launch(
                         ServerKind.firstUnderTest(),
-                        new ProcessLimits(72, 92, 0),
+                        new ProcessLimits(72, 56, 0),
                         urls,
                         encryption.flag(),
                         "--kubernetes-prefix=/tenant-*",

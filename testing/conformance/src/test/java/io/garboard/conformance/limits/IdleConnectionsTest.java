@@ -40,7 +40,7 @@ class IdleConnectionsTest {
         List<EtcdClient> clients = new ArrayList<>();
         try (ServerProcess server = ServerProcess.launch(
                 ServerKind.firstUnderTest(),
-                new ProcessLimits(72, 92, 0),
+                new ProcessLimits(72, 56, 0),
                 List.of("https://127.0.0.1:" + port),
                 "--cert-file=" + certificates.path("any.crt"),
                 "--key-file=" + certificates.path("any.key"),

@@ -62,7 +62,7 @@ class LargeListTest {
         EncryptionFiles encryption = new EncryptionFiles(directory);
         encryption.configure(List.of("/s/1"));
         try (ServerProcess server =
-                ServerProcess.launch(kind, new ProcessLimits(56, 60, 0), List.of(), encryption.flag())) {
+                ServerProcess.launch(kind, new ProcessLimits(56, 56, 0), List.of(), encryption.flag())) {
             assertListed(server);
         }
     }
@@ -144,7 +144,7 @@ class LargeListTest {
     @Test
     void aCompactionDuringTheResponseFailsItWithItsOwnStatus() throws Exception {
         try (ServerProcess server =
-                        ServerProcess.launch(ServerKind.firstUnderTest(), new ProcessLimits(56, 60, 0), List.of());
+                        ServerProcess.launch(ServerKind.firstUnderTest(), new ProcessLimits(56, 56, 0), List.of());
                 EtcdClient client = server.connect();
                 EtcdClient slow = server.connect()) {
             long revision = fill(client);

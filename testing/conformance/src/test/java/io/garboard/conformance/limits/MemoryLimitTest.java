@@ -123,7 +123,7 @@ class MemoryLimitTest {
         certificates.sign("any");
         ServerProcess server = ServerProcess.prepare(
                 ServerKind.firstUnderTest(),
-                new ProcessLimits(72, 92, 0),
+                new ProcessLimits(72, 56, 0),
                 List.of("https://127.0.0.1:" + tlsPort),
                 "--cert-file=" + certificates.path("any.crt"),
                 "--key-file=" + certificates.path("any.key"),

@@ -63,7 +63,7 @@ final class SmallMember implements AutoCloseable {
                     "-XX:+UseSerialGC",
                     "-Xmn12m",
                     "-Xmx72m",
-                    "-XX:MaxDirectMemorySize=92m",
+                    "-XX:MaxDirectMemorySize=56m",
                     "-XX:+ExitOnOutOfMemoryError")));
         }
         command.addAll(List.of("server", "--config-file=" + kit.resolve(name + "/garboard.yaml")));

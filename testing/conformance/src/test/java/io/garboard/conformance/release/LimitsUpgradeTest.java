@@ -25,7 +25,7 @@ class LimitsUpgradeTest {
     @Tag("slow")
     void aMemberOf256MiBWith130000KeysGoesOn() throws Exception {
         try (ServerProcess server =
-                ServerProcess.launch(ServerKind.firstUnderTest(), new ProcessLimits(72, 92, 0), List.of())) {
+                ServerProcess.launch(ServerKind.firstUnderTest(), new ProcessLimits(72, 56, 0), List.of())) {
             server.stop();
             server.deleteData();
             server.release(Release.latest().serverJar());
