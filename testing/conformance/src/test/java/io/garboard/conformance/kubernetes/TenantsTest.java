@@ -21,6 +21,7 @@ import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -117,8 +118,10 @@ class TenantsTest {
                 () -> IntStream.range(0, 100).parallel().anyMatch(_ -> isRefused(own, objects, object.get())));
 
         prometheus.awaitAlert("GarboardWritesRefused");
-        Await.until(PATIENCE, store::logTail, () -> !refusals().isEmpty());
-        assertThat(refusals())
+        // The metric follows the usage, which hovers at the limit, so a second read could find no refusal.
+        List<String> refusals = new ArrayList<>();
+        Await.until(PATIENCE, store::logTail, () -> refusals.addAll(refusals()));
+        assertThat(refusals)
                 .singleElement()
                 .asString()
                 .contains(
