@@ -19,6 +19,7 @@ import io.garboard.core.mvcc.Result;
 import io.garboard.core.mvcc.RevisionBumps;
 import io.garboard.core.mvcc.RevisionEvents;
 import io.garboard.core.node.Proposal;
+import io.garboard.core.node.RestartException;
 import io.garboard.core.node.StateMachine;
 import io.garboard.core.node.StateMachine.CommittedEntry;
 import io.garboard.core.quota.QuotaStore;
@@ -369,11 +370,17 @@ public final class ReplicatedState implements StateMachine {
             PreparedSnapshot snapshot = snapshots.take(index, term);
             long before = store.appliedRevision();
             storage.replaceBackend(snapshots.replacement(snapshot), view -> {
+                PreparedSnapshot.Loaded loaded = snapshot.loaded();
+                if (loaded == null) {
+                    // Startup completes the install, as after a crash at this point, and loads only the new index.
+                    throw new RestartException("the heap has no room for the snapshot's keys beside the old ones. "
+                            + "The snapshot is stored, and the next start loads it");
+                }
                 // Load these first, so that no reader sees a row before its data key and its permissions.
                 parts.encryption().load(view);
                 parts.auth().load(view);
-                store.replace(snapshot.keySpace());
-                parts.lessor().replace(snapshot.leases());
+                store.replace(loaded.keySpace());
+                parts.lessor().replace(loaded.leases());
                 parts.quotas().load(view);
                 parts.alarms().load(view);
                 members.load(view);

@@ -127,6 +127,7 @@ final class RaftMemberAssembly {
                 memberStorage.installer(),
                 state.storage(),
                 state.lessor(),
+                state.heap(),
                 faults);
         parts.add(Part.SNAPSHOTS, snapshots::close);
         WitnessStore witnessStore = environment.witness();

@@ -182,6 +182,11 @@ final class KeyIndex {
         insert(entry, true);
     }
 
+    /** Like {@link #heapBytes}, but with the changes that are not published yet. */
+    long unpublishedHeapBytes() {
+        return heapBytes;
+    }
+
     /** Finishes loading: publishes the index at {@code revision}, and starts the change log there. */
     void finishLoading(long revision, long compacted) {
         log = new ChangeLog(revision, chunkChanges);

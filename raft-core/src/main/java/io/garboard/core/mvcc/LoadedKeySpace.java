@@ -1,5 +1,7 @@
 package io.garboard.core.mvcc;
 
+import static java.util.Objects.requireNonNull;
+
 import io.garboard.core.row.KeyValueRow;
 import io.garboard.core.row.Revision;
 import io.garboard.core.row.RowDecryptor;
@@ -27,6 +29,12 @@ public record LoadedKeySpace(
 
     /** Loads the index from its checkpoint, or else from all rows, and attaches keys to their existing leases. */
     public static LoadedKeySpace load(ReadView view, LeaseRegistry leases) throws StorageException {
+        return requireNonNull(loadWithin(view, leases, Long.MAX_VALUE));
+    }
+
+    /** Like {@link #load}, but returns null if the index would take more than {@code heapBytesMax}. */
+    public static @Nullable LoadedKeySpace loadWithin(ReadView view, LeaseRegistry leases, long heapBytesMax)
+            throws StorageException {
         long finished = revision(view.get(Tables.META, Compactor.FINISHED));
         long scheduled = revision(view.get(Tables.META, Compactor.SCHEDULED));
         long compacted = Math.max(finished, scheduled);
@@ -36,9 +44,12 @@ public record LoadedKeySpace(
         if (index == null) {
             checkpoint = IndexCheckpoint.NONE;
             index = new KeyIndex();
-            last = loadKeys(view, new byte[0], index);
+            last = loadKeys(view, new byte[0], index, heapBytesMax);
         } else {
             last = catchUp(view, index, checkpoint, compacted);
+        }
+        if (index.unpublishedHeapBytes() > heapBytesMax) {
+            return null;
         }
         // The compacted revision can exceed the last row's, if compaction deleted the newest rows as tombstones.
         index.finishLoading(Math.max(Math.max(1, last), compacted), compacted);
@@ -49,7 +60,8 @@ public record LoadedKeySpace(
     /** Updates a checkpoint's index with later rows and compactions, and returns the last revision. */
     private static long catchUp(ReadView view, KeyIndex index, IndexCheckpoint checkpoint, long compacted)
             throws StorageException {
-        long last = Math.max(checkpoint.revision(), loadKeys(view, Revision.key(checkpoint.revision() + 1, 0), index));
+        byte[] next = Revision.key(checkpoint.revision() + 1, 0);
+        long last = Math.max(checkpoint.revision(), loadKeys(view, next, index, Long.MAX_VALUE));
         if (compacted > checkpoint.compactRevision()) {
             index.publish(last).walk(KeyRange.ALL, false, entry -> {
                 index.compact(entry, compacted);
@@ -91,11 +103,12 @@ public record LoadedKeySpace(
         return row == null ? -1 : Revision.mainOf(row);
     }
 
-    private static long loadKeys(ReadView rows, byte[] from, KeyIndex index) throws StorageException {
+    private static long loadKeys(ReadView rows, byte[] from, KeyIndex index, long heapBytesMax)
+            throws StorageException {
         KeyValueRow fields = new KeyValueRow();
         long last = 0;
         try (RowCursor cursor = rows.scan(Tables.KEY, from, null)) {
-            while (cursor.next()) {
+            while (index.unpublishedHeapBytes() <= heapBytesMax && cursor.next()) {
                 byte[] rowKey = cursor.key();
                 byte[] row = cursor.value();
                 fields.read(row);

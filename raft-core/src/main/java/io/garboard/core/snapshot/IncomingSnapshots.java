@@ -7,6 +7,7 @@ import io.garboard.core.raft.Message;
 import io.garboard.core.snapshot.IncomingFiles.IncomingFile;
 import io.garboard.core.storage.AppliedPosition;
 import io.garboard.core.storage.BufferedStorage.BackendReplacement;
+import io.garboard.core.task.HeapBudget;
 import io.garboard.core.task.Worker;
 import io.garboard.core.wal.Disk;
 import io.garboard.core.wal.DiskFile;
@@ -78,6 +79,7 @@ public final class IncomingSnapshots {
             Disk disk,
             Worker worker,
             Lessor lessor,
+            HeapBudget heap,
             Environment environment)
             throws IOException {
         this.identity = identity;
@@ -85,7 +87,7 @@ public final class IncomingSnapshots {
         this.files = new IncomingFiles(identity, disk, installer.directory());
         files.deleteLeftOvers(environment.appliedIndex());
         this.worker = worker;
-        this.builder = new SnapshotBuilder(installer, lessor, () -> stopping);
+        this.builder = new SnapshotBuilder(installer, lessor, heap, () -> stopping);
         this.environment = environment;
     }
 
@@ -194,12 +196,7 @@ public final class IncomingSnapshots {
             try (DiskFile opened = files.read(transfer.file())) {
                 built = builder.build(opened, transfer.fromMemberId(), header.leaderTerm(), installer.walId());
             }
-            LOG.info(
-                    "snapshot built: index={} term={} revision={} keys={}",
-                    header.index(),
-                    header.term(),
-                    built.keySpace().revision(),
-                    built.keySpace().keys());
+            LOG.info("snapshot built: index={} term={}", header.index(), header.term());
             synchronized (this) {
                 prepared = built;
                 enter(Stage.READY);

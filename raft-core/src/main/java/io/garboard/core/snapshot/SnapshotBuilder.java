@@ -3,27 +3,31 @@ package io.garboard.core.snapshot;
 import io.garboard.core.lease.LeaseTable;
 import io.garboard.core.lease.Lessor;
 import io.garboard.core.mvcc.LoadedKeySpace;
+import io.garboard.core.snapshot.PreparedSnapshot.Loaded;
 import io.garboard.core.storage.AppliedPosition;
 import io.garboard.core.storage.BackendLoader;
 import io.garboard.core.storage.BackendLoader.BackendFailure;
 import io.garboard.core.storage.LocalRows;
 import io.garboard.core.storage.Tables;
+import io.garboard.core.task.HeapBudget;
 import io.garboard.core.wal.DiskFile;
 import io.garboard.spi.storage.ReadView;
+import io.garboard.spi.storage.RowCursor;
 import io.garboard.spi.storage.StateMachineStorage;
 import io.garboard.spi.storage.StorageException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Builds a backend from a snapshot file, verifies it, and loads the key index and the leases from it. Runs in the
- * background, and holds only one batch of rows besides the loaded state.
+ * Builds a backend from a snapshot file, verifies it, and loads the key index and the leases from it if they fit. Runs
+ * in the background, and holds only one batch of rows besides the loaded state.
  *
  * @param stopping returns true once the member is stopping, which cancels the build
  */
-record SnapshotBuilder(BackendInstaller installer, Lessor lessor, BooleanSupplier stopping) {
+record SnapshotBuilder(BackendInstaller installer, Lessor lessor, HeapBudget heap, BooleanSupplier stopping) {
 
     private static final int READ_BYTES = 1 << 20;
 
@@ -42,13 +46,28 @@ record SnapshotBuilder(BackendInstaller installer, Lessor lessor, BooleanSupplie
             SnapshotMetadata metadata = fill(file, backend, walId);
             try (ReadView view = backend.openReadView()) {
                 check(metadata, view);
-                LeaseTable leases = lessor.read(view);
-                return new PreparedSnapshot(
-                        fromMemberId, leaderTerm, metadata, LoadedKeySpace.load(view, leases), leases);
+                return new PreparedSnapshot(fromMemberId, leaderTerm, metadata, load(view));
             }
         } finally {
             backend.close();
         }
+    }
+
+    /** Returns null if the heap has no room for a second index and lease table. */
+    private @Nullable Loaded load(ReadView view) throws StorageException {
+        // The last quarter is for the leases' key sets, and for the requests that arrive meanwhile.
+        long roomBytes = Math.max(heap.freeBytes(), HeapBudget.REQUEST_BYTES_MIN) / 4 * 3;
+        try (RowCursor cursor = view.scan(Tables.LEASE, new byte[0], null)) {
+            while (cursor.next()) {
+                roomBytes -= Lessor.LEASE_HEAP_BYTES;
+            }
+        }
+        if (roomBytes < 0) {
+            return null;
+        }
+        LeaseTable leases = lessor.read(view);
+        LoadedKeySpace keySpace = LoadedKeySpace.loadWithin(view, leases, roomBytes);
+        return keySpace == null ? null : new Loaded(keySpace, leases);
     }
 
     private SnapshotMetadata fill(DiskFile file, StateMachineStorage backend, String walId)

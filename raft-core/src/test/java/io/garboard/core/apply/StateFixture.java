@@ -136,6 +136,7 @@ final class StateFixture {
                 disk,
                 threads.worker("build", 1, 100),
                 lessor,
+                HeapBudget.unlimited(),
                 new IncomingSnapshots.Environment() {
                     @Override
                     public long appliedIndex() {

@@ -20,7 +20,7 @@ public final class ExitCode {
     /** The process halted because continuing could have lost or corrupted data. */
     public static final int HALTED = 70;
 
-    /** A self-managed member needs a restart, to do work that is possible only at startup. */
+    /** The member needs a restart, to do work that is possible only at startup. */
     public static final int RESTART = 75;
 
     private ExitCode() {}

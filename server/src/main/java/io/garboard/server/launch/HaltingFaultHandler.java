@@ -2,6 +2,7 @@ package io.garboard.server.launch;
 
 import com.google.common.base.Throwables;
 import io.garboard.core.node.FaultHandler;
+import io.garboard.core.node.RestartException;
 import io.garboard.core.wal.ReplacedFileException;
 import io.garboard.server.logging.LoggingSetup;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -30,7 +31,11 @@ public final class HaltingFaultHandler implements FaultHandler {
     public void halt(String reason, Throwable cause) {
         if (halting.compareAndSet(false, true)) {
             try {
-                log.error("halting: {}", reason, cause);
+                if (cause instanceof RestartException) {
+                    log.warn("stopping, to be restarted: {}", cause.getMessage());
+                } else {
+                    log.error("halting: {}", reason, cause);
+                }
                 LoggingSetup.stop();
             } finally {
                 halt.accept(exitCode(cause));
@@ -38,8 +43,11 @@ public final class HaltingFaultHandler implements FaultHandler {
         }
     }
 
-    /** After a replacement, a restart could meet a half-copied directory, or serve an empty or old one. */
     private static int exitCode(Throwable cause) {
+        if (cause instanceof RestartException) {
+            return ExitCode.RESTART;
+        }
+        // After a replacement, a restart could meet a half-copied directory, or serve an empty or old one.
         return Throwables.getCausalChain(cause).stream().anyMatch(ReplacedFileException.class::isInstance)
                 ? ExitCode.REMOVED
                 : ExitCode.HALTED;

@@ -2,6 +2,7 @@ package io.garboard.server.launch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.garboard.core.node.RestartException;
 import io.garboard.core.wal.ReplacedFileException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -19,6 +20,13 @@ class HaltingFaultHandlerTest {
         handler.halt("cannot force the log", new IllegalStateException("disk gone"));
         handler.halt("again", new IllegalStateException());
         assertThat(codes).containsExactly(ExitCode.HALTED);
+    }
+
+    @Test
+    void aSoundMemberAsksForItsRestart() {
+        List<Integer> codes = new ArrayList<>();
+        new HaltingFaultHandler(codes::add).halt("an install", new RestartException("no room"));
+        assertThat(codes).containsExactly(ExitCode.RESTART);
     }
 
     @Test

@@ -31,6 +31,7 @@ import io.garboard.core.storage.BufferLimits;
 import io.garboard.core.storage.BufferedStorage;
 import io.garboard.core.storage.StorageFaultListener.Decision;
 import io.garboard.core.storage.Tables;
+import io.garboard.core.task.HeapBudget;
 import io.garboard.core.task.MemberThreads;
 import io.garboard.core.wal.FileDisk;
 import io.garboard.etcd.rpc.PutRequest;
@@ -124,7 +125,8 @@ class SnapshotBetweenBackendsTest {
         Message.SnapshotReady announced = ready.get();
         PreparedSnapshot prepared = incoming.take(announced.index(), announced.snapshotTerm());
         receiver.storage.replaceBackend(
-                incoming.replacement(prepared), _ -> receiver.store.replace(prepared.keySpace()));
+                incoming.replacement(prepared),
+                _ -> receiver.store.replace(prepared.loaded().keySpace()));
         incoming.installed();
 
         assertThat(receiver.hash()).isEqualTo(sender.hash());
@@ -148,6 +150,7 @@ class SnapshotBetweenBackendsTest {
                 new FileDisk(),
                 MemberThreads.system().worker("build", 1, 10),
                 receiver.lessor,
+                HeapBudget.unlimited(),
                 new IncomingSnapshots.Environment() {
                     @Override
                     public long appliedIndex() {

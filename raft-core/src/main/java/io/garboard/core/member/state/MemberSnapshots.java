@@ -13,6 +13,7 @@ import io.garboard.core.snapshot.IncomingSnapshots;
 import io.garboard.core.snapshot.OutgoingSnapshots;
 import io.garboard.core.snapshot.SnapshotIdentity;
 import io.garboard.core.storage.BufferedStorage;
+import io.garboard.core.task.HeapBudget;
 import io.garboard.core.task.Worker;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
@@ -39,6 +40,7 @@ public final class MemberSnapshots implements IncomingSnapshots.Environment, Aut
             @Nullable BackendInstaller installer,
             BufferedStorage storage,
             Lessor lessor,
+            HeapBudget heap,
             FaultHandler faults)
             throws IOException {
         this.storage = storage;
@@ -60,7 +62,7 @@ public final class MemberSnapshots implements IncomingSnapshots.Environment, Aut
                 this::sent,
                 faults);
         outgoing.clean();
-        incoming = new IncomingSnapshots(identity, installer, environment.disk(), building, lessor, this);
+        incoming = new IncomingSnapshots(identity, installer, environment.disk(), building, lessor, heap, this);
     }
 
     /** Enables snapshot transfers, once the node runs. */

@@ -2,6 +2,7 @@ package io.garboard.conformance.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.util.concurrent.Futures;
 import com.google.common.util.concurrent.ListenableFuture;
 import com.google.protobuf.ByteString;
 import io.garboard.conformance.harness.Await;
@@ -12,21 +13,29 @@ import io.garboard.conformance.harness.LoadPace;
 import io.garboard.conformance.harness.ServerKind;
 import io.garboard.conformance.harness.ServerProcess;
 import io.garboard.etcd.rpc.HashKVRequest;
+import io.garboard.etcd.rpc.LeaseGrantRequest;
+import io.garboard.etcd.rpc.LeaseGrpc;
 import io.garboard.etcd.rpc.PutRequest;
 import io.garboard.etcd.rpc.PutResponse;
 import io.garboard.etcd.rpc.StatusRequest;
 import io.garboard.etcd.rpc.StatusResponse;
+import io.garboard.etcd.rpc.TxnRequest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Members that miss a lot, or everything, are brought up to date while writes go on. {@code -Dmegabytes=1024} sends a
@@ -88,6 +97,51 @@ class CatchUpTest {
         }
     }
 
+    /** The keys or the leases take 27 MiB, and the heap is that of a member in 256 MiB. */
+    @ParameterizedTest
+    @CsvSource({"140000, 0", "0, 100000"})
+    void aMemberWithoutRoomForTwoStatesRestartsOnceOnTheSnapshot(int keyCount, int leaseCount) throws Exception {
+        try (ClusterProcesses cluster = ClusterProcesses.launch(
+                        ServerKind.firstUnderTest(), 3, "--snapshot-count", "10", "--snapshot-catchup-entries", "5");
+                EtcdClient client = cluster.leader().connect()) {
+            ServerProcess small = cluster.followers().getFirst();
+            for (int first = 0; first < keyCount; first += 100) {
+                TxnRequest.Builder keys = TxnRequest.newBuilder();
+                for (int i = first; i < first + 100; i++) {
+                    keys.addSuccessBuilder().setRequestPut(request("%080d".formatted(i), 1));
+                }
+                client.kv().txn(keys.build());
+            }
+            grant(client, leaseCount);
+            var _ = hash(small, put(client, 1, 1));
+            small.stop();
+            var _ = put(client, 10, 1);
+            putUntilTheLogHasLostItsStart(client, cluster.leader());
+
+            small.environment(Map.of("_JAVA_OPTIONS", "-Xmx72m -Xmn12m -XX:+ExitOnOutOfMemoryError"));
+            small.startWithoutWaiting();
+            assertThat(small.awaitEnd()).as(small::logTail).isEqualTo(75);
+            assertThat(small.log()).contains("no room for the snapshot's keys");
+            small.start();
+
+            long last = put(client, 1, 256);
+            assertThat(hash(small, last)).isEqualTo(hash(cluster.leader(), last));
+            assertThat(small.log()).containsOnlyOnce("snapshot received");
+        }
+    }
+
+    private static void grant(EtcdClient client, int count) throws Exception {
+        LeaseGrpc.LeaseFutureStub leases = LeaseGrpc.newFutureStub(client.channel());
+        LeaseGrantRequest request =
+                LeaseGrantRequest.newBuilder().setTTL(86_400).build();
+        for (int done = 0; done < count; done += 500) {
+            Futures.allAsList(Stream.generate(() -> leases.leaseGrant(request))
+                            .limit(500)
+                            .toList())
+                    .get();
+        }
+    }
+
     /** Puts and waits for all of them; returns the revision of the last. */
     private long put(EtcdClient client, int count, int valueBytes) throws Exception {
         ArrayDeque<ListenableFuture<PutResponse>> inFlight = new ArrayDeque<>();
@@ -107,17 +161,18 @@ class CatchUpTest {
     /**
      * What is there before can be had by a snapshot only from then on. How many puts share an entry is up to the server.
      */
-    private void putUntilTheLogHasLostItsStart(EtcdClient client, ServerProcess member) {
+    private void putUntilTheLogHasLostItsStart(EtcdClient client, ServerProcess member) throws IOException {
+        List<Path> before = segments(member);
         Await.eagerly(TIMEOUT, member::logTail, () -> {
             put(client, 1, LARGE_BYTES);
-            return !hasFirstSegment(member);
+            return Collections.disjoint(before, segments(member));
         });
     }
 
-    private static boolean hasFirstSegment(ServerProcess member) throws IOException {
+    private static List<Path> segments(ServerProcess member) throws IOException {
         try (Stream<Path> files =
                 Files.list(member.dataDirectory().resolve("member").resolve("wal"))) {
-            return files.anyMatch(file -> file.toString().endsWith("-0000000000000001.wal"));
+            return files.filter(file -> file.toString().endsWith(".wal")).toList();
         }
     }
 
