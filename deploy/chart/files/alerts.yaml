@@ -3,7 +3,7 @@
 groups:
   - name: garboard
     rules:
-      # These two follow each member's list of problems. They leave out the codes that have a rule below.
+      # These two follow each member's list of problems. They leave out the codes that a rule below covers in full.
       - alert: GarboardUrgentProblem
         expr: garboard_problem{severity="urgent", code!~"member_down|member_waiting|writes_refused|key_service_down|keyring_closed|values_unreadable"} == 1
         for: 1m
