@@ -11,6 +11,7 @@ import io.garboard.spi.storage.ReadView;
 import io.garboard.spi.storage.RowCursor;
 import io.garboard.spi.storage.StorageException;
 import java.util.List;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,11 +30,11 @@ public record LoadedKeySpace(
 
     /** Loads the index from its checkpoint, or else from all rows, and attaches keys to their existing leases. */
     public static LoadedKeySpace load(ReadView view, LeaseRegistry leases) throws StorageException {
-        return requireNonNull(loadWithin(view, leases, Long.MAX_VALUE));
+        return requireNonNull(loadWithin(view, leases, _ -> true));
     }
 
-    /** Like {@link #load}, but returns null if the index would take more than {@code heapBytesMax}. */
-    public static @Nullable LoadedKeySpace loadWithin(ReadView view, LeaseRegistry leases, long heapBytesMax)
+    /** Like {@link #load}, but returns null once {@code fits} rejects the heap size of the index. */
+    public static @Nullable LoadedKeySpace loadWithin(ReadView view, LeaseRegistry leases, LongPredicate fits)
             throws StorageException {
         long finished = revision(view.get(Tables.META, Compactor.FINISHED));
         long scheduled = revision(view.get(Tables.META, Compactor.SCHEDULED));
@@ -44,12 +45,12 @@ public record LoadedKeySpace(
         if (index == null) {
             checkpoint = IndexCheckpoint.NONE;
             index = new KeyIndex();
-            last = loadKeys(view, new byte[0], index, heapBytesMax);
+            last = loadKeys(view, new byte[0], index, fits);
+            if (last < 0) {
+                return null;
+            }
         } else {
             last = catchUp(view, index, checkpoint, compacted);
-        }
-        if (index.unpublishedHeapBytes() > heapBytesMax) {
-            return null;
         }
         // The compacted revision can exceed the last row's, if compaction deleted the newest rows as tombstones.
         index.finishLoading(Math.max(Math.max(1, last), compacted), compacted);
@@ -61,7 +62,7 @@ public record LoadedKeySpace(
     private static long catchUp(ReadView view, KeyIndex index, IndexCheckpoint checkpoint, long compacted)
             throws StorageException {
         byte[] next = Revision.key(checkpoint.revision() + 1, 0);
-        long last = Math.max(checkpoint.revision(), loadKeys(view, next, index, Long.MAX_VALUE));
+        long last = Math.max(checkpoint.revision(), loadKeys(view, next, index, _ -> true));
         if (compacted > checkpoint.compactRevision()) {
             index.publish(last).walk(KeyRange.ALL, false, entry -> {
                 index.compact(entry, compacted);
@@ -103,12 +104,16 @@ public record LoadedKeySpace(
         return row == null ? -1 : Revision.mainOf(row);
     }
 
-    private static long loadKeys(ReadView rows, byte[] from, KeyIndex index, long heapBytesMax)
+    /** Returns the revision of the last row, or -1 if the index does not fit. */
+    private static long loadKeys(ReadView rows, byte[] from, KeyIndex index, LongPredicate fits)
             throws StorageException {
         KeyValueRow fields = new KeyValueRow();
         long last = 0;
         try (RowCursor cursor = rows.scan(Tables.KEY, from, null)) {
-            while (index.unpublishedHeapBytes() <= heapBytesMax && cursor.next()) {
+            while (cursor.next()) {
+                if (!fits.test(index.unpublishedHeapBytes())) {
+                    return -1;
+                }
                 byte[] rowKey = cursor.key();
                 byte[] row = cursor.value();
                 fields.read(row);

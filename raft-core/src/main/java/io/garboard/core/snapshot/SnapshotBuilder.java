@@ -10,6 +10,7 @@ import io.garboard.core.storage.BackendLoader.BackendFailure;
 import io.garboard.core.storage.LocalRows;
 import io.garboard.core.storage.Tables;
 import io.garboard.core.task.HeapBudget;
+import io.garboard.core.task.HeapBudget.Part;
 import io.garboard.core.wal.DiskFile;
 import io.garboard.spi.storage.ReadView;
 import io.garboard.spi.storage.RowCursor;
@@ -55,19 +56,29 @@ record SnapshotBuilder(BackendInstaller installer, Lessor lessor, HeapBudget hea
 
     /** Returns null if the heap has no room for a second index and lease table. */
     private @Nullable Loaded load(ReadView view) throws StorageException {
-        // The last quarter is for the leases' key sets, and for the requests that arrive meanwhile.
-        long roomBytes = Math.max(heap.freeBytes(), HeapBudget.REQUEST_BYTES_MIN) / 4 * 3;
-        try (RowCursor cursor = view.scan(Tables.LEASE, new byte[0], null)) {
-            while (cursor.next()) {
-                roomBytes -= Lessor.LEASE_HEAP_BYTES;
-            }
-        }
-        if (roomBytes < 0) {
+        long leaseBytes = leaseCount(view) * Lessor.LEASE_HEAP_BYTES;
+        if (!fits(leaseBytes)) {
             return null;
         }
         LeaseTable leases = lessor.read(view);
-        LoadedKeySpace keySpace = LoadedKeySpace.loadWithin(view, leases, roomBytes);
+        LoadedKeySpace keySpace = LoadedKeySpace.loadWithin(view, leases, indexBytes -> fits(leaseBytes + indexBytes));
         return keySpace == null ? null : new Loaded(keySpace, leases);
+    }
+
+    /** Asked throughout the load, since clients come meanwhile. The last quarter is for the leases' key sets. */
+    private boolean fits(long bytes) {
+        // The alternative is a restart, which frees only the current keys.
+        return heap.usedBytes(Part.KEYS) < heap.usableBytes() / 32 || bytes <= heap.freeBytes() / 4 * 3;
+    }
+
+    private static long leaseCount(ReadView view) throws StorageException {
+        long count = 0;
+        try (RowCursor cursor = view.scan(Tables.LEASE, new byte[0], null)) {
+            while (cursor.next()) {
+                count++;
+            }
+        }
+        return count;
     }
 
     private SnapshotMetadata fill(DiskFile file, StateMachineStorage backend, String walId)
