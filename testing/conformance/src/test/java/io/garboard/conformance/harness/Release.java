@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.List;
 
 /** The released commits. Tests open the data of each, but run only the latest, which is built from git history and cached. */
 public enum Release {
@@ -47,5 +48,10 @@ public enum Release {
 
     public Path serverJar() throws IOException, InterruptedException {
         return root().resolve("server/target/garboard/garboard.jar");
+    }
+
+    /** Its {@code garboard}, for a command line. */
+    public List<String> command() throws IOException, InterruptedException {
+        return GarboardCommand.ofJar(serverJar(), List.of());
     }
 }
