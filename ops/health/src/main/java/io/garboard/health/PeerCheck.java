@@ -114,7 +114,7 @@ public final class PeerCheck implements Check {
                         .about(name);
                 LinkError error = errors.getOrDefault(id, NO_RESPONSE);
                 String step = peer.getName().isEmpty() && hasLeader
-                        ? "It was added, but has never started. Start it, with an empty data directory and --initial-cluster-state=existing, and check the network and the peer certificates."
+                        ? "It was added, but has never started. Start it with an empty data directory, and unless it is self-managed, with --initial-cluster-state=existing. Check the network and the peer certificates."
                         : LinkAdvice.forSilentMember(error.kind(), code.nextStep());
                 // Suggest removing the member only if there is a leader, since a removal needs a quorum.
                 found.accept(
