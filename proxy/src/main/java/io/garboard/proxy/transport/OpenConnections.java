@@ -49,6 +49,9 @@ public final class OpenConnections {
     /** The heap used by one connection, measured with mutual TLS and one watch stream. */
     private static final long CONNECTION_BYTES = 15 << 10;
 
+    /** The heap of Netty's pool of buffers for TLS records, which busy connections fill. */
+    private static final long TLS_POOL_BYTES = 4 << 20;
+
     private static final long STREAM_BYTES = 4 << 10;
 
     private final Rejections rejections = new Rejections(System::nanoTime);
@@ -89,6 +92,8 @@ public final class OpenConnections {
      */
     private long chargedBytes() {
         long bytes = open.size() * CONNECTION_BYTES;
+        // The first connections share the pool's charge, so that a full member still admits some.
+        bytes += Math.min(bytes, TLS_POOL_BYTES);
         return (limits.explicit() ? Math.min(bytes, heap.bytesLeftByKeys()) : bytes) + streams.get() * STREAM_BYTES;
     }
 

@@ -10,6 +10,7 @@ import io.garboard.core.storage.Tables;
 import io.garboard.spi.storage.StorageException;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,6 +44,7 @@ final class Compactor {
     private final Deque<Task> tasks = new ArrayDeque<>();
     private @Nullable CompactionScan scan;
     private volatile long finishedRevision = -1;
+    private final AtomicLong retainedHeapBytes = new AtomicLong();
 
     /** Stores larger than this are compacted without computing a hash. */
     volatile long hashedBytesMax = Long.MAX_VALUE;
@@ -57,6 +59,11 @@ final class Compactor {
     /** Returns the revision of the latest compaction that has deleted all its rows, or -1. Thread-safe. */
     long finishedRevision() {
         return finishedRevision;
+    }
+
+    /** Returns the heap of entries that have left the index, but that the scan's snapshot still holds. Thread-safe. */
+    long retainedHeapBytes() {
+        return retainedHeapBytes.get();
     }
 
     boolean isIdle() {
@@ -77,7 +84,7 @@ final class Compactor {
     /** Discards the queued compactions, and resumes the loaded state's interrupted compaction, if any. */
     void restart(LoadedKeySpace loaded) {
         tasks.clear();
-        scan = null;
+        endScan();
         finishedRevision = loaded.finishedCompactRevision();
         if (loaded.scheduledCompactRevision() > finishedRevision) {
             tasks.addLast(new Task(finishedRevision, loaded.scheduledCompactRevision(), false, true));
@@ -121,12 +128,14 @@ final class Compactor {
     }
 
     private void delete(Chunk chunk, long revision) {
+        long heapBytes = index.unpublishedHeapBytes();
         for (ObsoleteRow row : chunk.obsolete()) {
             storage.delete(Tables.KEY, row.rowKey);
             if (row.entry != null) {
                 index.compact(row.entry, revision);
             }
         }
+        retainedHeapBytes.addAndGet(heapBytes - index.unpublishedHeapBytes());
         counters.compacted(chunk.obsolete().size());
     }
 
@@ -138,6 +147,11 @@ final class Compactor {
         }
         finishedRevision = task.revision;
         tasks.removeFirst();
+        endScan();
+    }
+
+    private void endScan() {
         scan = null;
+        retainedHeapBytes.set(0);
     }
 }

@@ -447,9 +447,9 @@ public final class MvccStore {
         return snapshot.count(range, snapshot.revision());
     }
 
-    /** An estimate of the heap that the key index takes. */
+    /** An estimate of the heap that the key index takes. What a compaction drops counts until it has finished. */
     public long indexHeapBytes() {
-        return index.heapBytes();
+        return index.heapBytes() + compactor.retainedHeapBytes();
     }
 
     /** How many stored revisions of the key are after {@code revision}. */

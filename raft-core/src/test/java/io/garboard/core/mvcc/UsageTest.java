@@ -77,8 +77,12 @@ class UsageTest {
                         MvccModel.budget());
         }
         store.endBatch();
+        long heapBytes = store.indexHeapBytes();
         while (store.isCompacting()) {
-            store.compactStep(1_000);
+            assertThat(store.indexHeapBytes())
+                    .as("the scan holds the old index")
+                    .isEqualTo(heapBytes);
+            store.compactStep(10);
         }
         store.checkpointStep(20);
     }
