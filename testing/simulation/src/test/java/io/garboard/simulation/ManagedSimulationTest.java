@@ -10,7 +10,7 @@ class ManagedSimulationTest {
     void everySeedEndsInOneClusterWithEveryWrite() {
         ManagedSeeds seeds = ManagedSeeds.selfManaged();
         boolean thorough = Boolean.getBoolean("thorough");
-        assertThat(seeds.run(1, thorough ? 40 : 4, false)).isEmpty();
+        assertThat(seeds.run(1, thorough ? 70 : 4, false)).isEmpty();
         if (!thorough) {
             return;
         }
