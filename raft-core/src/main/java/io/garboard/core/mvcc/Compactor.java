@@ -10,7 +10,6 @@ import io.garboard.core.storage.Tables;
 import io.garboard.spi.storage.StorageException;
 import java.util.ArrayDeque;
 import java.util.Deque;
-import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,7 +43,6 @@ final class Compactor {
     private final Deque<Task> tasks = new ArrayDeque<>();
     private @Nullable CompactionScan scan;
     private volatile long finishedRevision = -1;
-    private final AtomicLong retainedHeapBytes = new AtomicLong();
 
     /** Stores larger than this are compacted without computing a hash. */
     volatile long hashedBytesMax = Long.MAX_VALUE;
@@ -59,11 +57,6 @@ final class Compactor {
     /** Returns the revision of the latest compaction that has deleted all its rows, or -1. Thread-safe. */
     long finishedRevision() {
         return finishedRevision;
-    }
-
-    /** Returns the heap of entries that have left the index, but that the scan's snapshot still holds. Thread-safe. */
-    long retainedHeapBytes() {
-        return retainedHeapBytes.get();
     }
 
     boolean isIdle() {
@@ -84,7 +77,7 @@ final class Compactor {
     /** Discards the queued compactions, and resumes the loaded state's interrupted compaction, if any. */
     void restart(LoadedKeySpace loaded) {
         tasks.clear();
-        endScan();
+        scan = null;
         finishedRevision = loaded.finishedCompactRevision();
         if (loaded.scheduledCompactRevision() > finishedRevision) {
             tasks.addLast(new Task(finishedRevision, loaded.scheduledCompactRevision(), false, true));
@@ -128,14 +121,12 @@ final class Compactor {
     }
 
     private void delete(Chunk chunk, long revision) {
-        long heapBytes = index.unpublishedHeapBytes();
         for (ObsoleteRow row : chunk.obsolete()) {
             storage.delete(Tables.KEY, row.rowKey);
             if (row.entry != null) {
                 index.compact(row.entry, revision);
             }
         }
-        retainedHeapBytes.addAndGet(heapBytes - index.unpublishedHeapBytes());
         counters.compacted(chunk.obsolete().size());
     }
 
@@ -147,11 +138,6 @@ final class Compactor {
         }
         finishedRevision = task.revision;
         tasks.removeFirst();
-        endScan();
-    }
-
-    private void endScan() {
         scan = null;
-        retainedHeapBytes.set(0);
     }
 }

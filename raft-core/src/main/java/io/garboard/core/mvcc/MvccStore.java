@@ -447,9 +447,9 @@ public final class MvccStore {
         return snapshot.count(range, snapshot.revision());
     }
 
-    /** An estimate of the heap that the key index takes. What a compaction drops counts until it has finished. */
+    /** An estimate of the heap that the key index takes. */
     public long indexHeapBytes() {
-        return index.heapBytes() + compactor.retainedHeapBytes();
+        return index.heapBytes();
     }
 
     /** How many stored revisions of the key are after {@code revision}. */
