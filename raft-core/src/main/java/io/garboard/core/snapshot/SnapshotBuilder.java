@@ -67,8 +67,9 @@ record SnapshotBuilder(BackendInstaller installer, Lessor lessor, HeapBudget hea
 
     /** Asked throughout the load, since clients come meanwhile. The last quarter is for the leases' key sets. */
     private boolean fits(long bytes) {
-        // The alternative is a restart, which frees only the current keys.
-        return heap.usedBytes(Part.KEYS) < heap.usableBytes() / 32 || bytes <= heap.freeBytes() / 4 * 3;
+        // The alternative is a restart, which is of no use to a member that holds little.
+        long heldBytes = heap.usedBytes(Part.KEYS) + heap.usedBytes(Part.CLIENTS);
+        return heldBytes < heap.usableBytes() / 32 || bytes <= heap.freeBytes() / 4 * 3;
     }
 
     private static long leaseCount(ReadView view) throws StorageException {
