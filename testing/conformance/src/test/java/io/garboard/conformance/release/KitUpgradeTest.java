@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.garboard.conformance.harness.Await;
 import io.garboard.conformance.harness.GarboardCommand;
+import io.garboard.conformance.harness.Insist;
 import io.garboard.conformance.harness.Release;
 import io.garboard.conformance.harness.ServerProcess;
 import io.garboard.conformance.harness.Tool;
@@ -20,6 +21,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -44,6 +46,7 @@ class KitUpgradeTest {
     private final ScheduledExecutorService writers = Executors.newScheduledThreadPool(3);
     private final AtomicLong keys = new AtomicLong();
     private final Map<ByteString, Long> acknowledged = new ConcurrentHashMap<>();
+    private final Map<UpgradedMember, Long> lastAcknowledged = new ConcurrentHashMap<>();
     private String lastStatus = "";
 
     @TempDir
@@ -68,7 +71,9 @@ class KitUpgradeTest {
             Tool.GARBOARD.output("preflight", "--config-file=" + member.configFile());
         }
         for (UpgradedMember member : members) {
-            member.restartOn(GarboardCommand.withOptions(List.of()));
+            member.stop();
+            awaitWritesWithout(member);
+            member.startOn(GarboardCommand.withOptions(List.of()));
             survive();
         }
         awaitStatus("No problems.");
@@ -107,7 +112,7 @@ class KitUpgradeTest {
         if (members.size() == 2) {
             for (UpgradedMember lost : members) {
                 lost.kill();
-                awaitWrite(members.get(1 - members.indexOf(lost)));
+                awaitWritesWithout(lost);
                 lost.start();
                 awaitAll();
             }
@@ -115,27 +120,35 @@ class KitUpgradeTest {
     }
 
     private void awaitAll() {
-        for (UpgradedMember member : members) {
-            Await.until(PATIENCE, this::report, () -> {
-                for (UpgradedMember each : members) {
-                    each.restartIfAsked();
-                }
-                return write(member);
-            });
-        }
+        members.forEach(this::awaitWrite);
         if (members.size() > 1) {
             awaitStatus("tolerates 1 failure");
         }
     }
 
+    private void awaitWritesWithout(UpgradedMember down) {
+        members.stream().filter(member -> member != down).forEach(this::awaitWrite);
+    }
+
+    /** Waits until the member acknowledges a write that its writer has not begun yet. */
     private void awaitWrite(UpgradedMember member) {
-        Await.until(PATIENCE, this::report, () -> write(member));
+        long begun = keys.get();
+        await(() -> lastAcknowledged.getOrDefault(member, 0L) > begun);
+    }
+
+    private void await(Callable<Boolean> condition) {
+        Await.until(PATIENCE, this::report, () -> {
+            for (UpgradedMember member : members) {
+                member.restartIfAsked();
+            }
+            return condition.call();
+        });
     }
 
     private void awaitStatus(String text) {
         Path identity = kit().resolve("apiserver/client.pem");
         String endpoints = members.stream().map(UpgradedMember::endpoint).collect(Collectors.joining(","));
-        Await.until(PATIENCE, this::report, () -> {
+        await(() -> {
             lastStatus = Tool.GARBOARD
                     .run(
                             "status",
@@ -148,8 +161,9 @@ class KitUpgradeTest {
         });
     }
 
-    private boolean write(UpgradedMember member) {
-        ByteString key = ByteString.copyFromUtf8(SECRETS + keys.incrementAndGet());
+    private void write(UpgradedMember member) {
+        long number = keys.incrementAndGet();
+        ByteString key = ByteString.copyFromUtf8(SECRETS + number);
         try {
             PutRequest put = PutRequest.newBuilder().setKey(key).setValue(key).build();
             acknowledged.put(
@@ -160,10 +174,9 @@ class KitUpgradeTest {
                             .put(put)
                             .getHeader()
                             .getRevision());
-            return true;
+            lastAcknowledged.put(member, number);
         } catch (StatusRuntimeException _) {
             member.client().channel().resetConnectBackoff();
-            return false;
         }
     }
 
@@ -173,7 +186,7 @@ class KitUpgradeTest {
                 .setKey(ByteString.copyFromUtf8(SECRETS))
                 .setRangeEnd(ByteString.copyFromUtf8(SECRETS + ":"))
                 .build();
-        return member.client().kv().range(all).getKvsList().stream()
+        return Insist.on(() -> member.client().kv().range(all)).getKvsList().stream()
                 .filter(secret -> secret.getValue().equals(secret.getKey()))
                 .collect(Collectors.toMap(KeyValue::getKey, KeyValue::getModRevision));
     }

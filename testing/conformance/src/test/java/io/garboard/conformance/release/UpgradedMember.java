@@ -22,6 +22,7 @@ final class UpgradedMember implements AutoCloseable {
     private final EtcdClient client;
     private List<String> program;
     private Process process;
+    private boolean isDown;
 
     UpgradedMember(Path kit, String name, int port, List<String> program) throws IOException {
         this.kit = kit;
@@ -40,24 +41,30 @@ final class UpgradedMember implements AutoCloseable {
                 .redirectOutput(ProcessBuilder.Redirect.appendTo(logFile().toFile()))
                 .start();
         Children.add(process);
+        isDown = false;
     }
 
     /** Acts as a supervisor does, since a founding member may ask for a restart. */
     void restartIfAsked() throws IOException {
-        if (!process.isAlive()) {
+        if (!isDown && !process.isAlive()) {
             assertThat(process.exitValue()).as(logTail()).isEqualTo(EXIT_TO_RESTART);
             start();
         }
     }
 
-    void restartOn(List<String> next) throws IOException, InterruptedException {
+    void stop() throws InterruptedException {
+        isDown = true;
         process.destroy();
         assertThat(process.waitFor()).as(logTail()).isZero();
+    }
+
+    void startOn(List<String> next) throws IOException {
         program = next;
         start();
     }
 
     void kill() {
+        isDown = true;
         Children.remove(process.destroyForcibly().onExit().join());
     }
 
