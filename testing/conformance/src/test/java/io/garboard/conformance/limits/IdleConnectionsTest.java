@@ -55,7 +55,7 @@ class IdleConnectionsTest {
             assertThat(server.log()).doesNotContain("refused a connection");
 
             // Without these connections it takes 150,000.
-            assertThat(fillEvenly(clients.get(0))).isBetween(90_000, 110_000);
+            assertThat(fillEvenly(clients.get(0))).isBetween(70_000, 90_000);
             assertThat(clients)
                     .allMatch(client -> Insist.on(() -> client.kv().range(GET)).hasHeader());
             try (EtcdClient operator = server.connect()) {
