@@ -76,7 +76,7 @@ public final class Witness {
     /** Whether this process has got its warrant itself, or has read a record that agrees with it. */
     private boolean isConfirmed;
 
-    /** For how much longer the follower that has promised may still be stopping, rather than back. */
+    /** For how much longer the member that has promised, this one or the other, may still be stopping. */
     private long stoppingTicks;
 
     /** Whether the follower is back, and may still be barred by its promise. */
@@ -184,8 +184,9 @@ public final class Witness {
             release(found);
         } else if (lacksClaim(found)) {
             claim(found);
-        } else if (found.namesBoth() && warrant.standing().bars(found) && other.leads()) {
-            // The leader may not know of the promise. A void record brings a trial, and then a release.
+        } else if (found.namesBoth() && warrant.standing().bars(found) && other.leads() && stoppingTicks == 0) {
+            // The leader may not know of the promise. A void record brings a trial, and then a release. The trial needs
+            // both, so a member that is still stopping would leave the leader without a record to claim on.
             next = WitnessRecord.of(found.series(), found.number() + 1, Kind.UNTRIED);
             create(Step.RELEASING);
         }
@@ -237,6 +238,7 @@ public final class Witness {
         }
         LogPosition upTo = new LogPosition(core.log().lastTerm() == core.term() ? core.lastIndex() : 0, core.term());
         warrant.promise(upTo);
+        stoppingTicks = restTicks;
         return upTo;
     }
 

@@ -225,6 +225,16 @@ class WitnessTest {
         assertThat(two.standing.hasPromised()).isFalse();
     }
 
+    /** A void record would need a trial, and so the member that has stopped. */
+    @Test
+    void aMemberThatIsStoppingLeavesTheRecordForTheLeadersClaim() {
+        two.promise(_ -> {});
+        two.core().witness().doubt();
+        run(3);
+
+        letOneGoOnAlone();
+    }
+
     @Test
     void aMemberThatIsAloneByAPromiseTellsTheStoreWhenItIsBack() {
         store.awayFor.addAll(List.of(1L, 2L));
