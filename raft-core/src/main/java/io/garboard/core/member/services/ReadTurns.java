@@ -37,12 +37,15 @@ final class ReadTurns {
     private final LongSupplier nanoClock;
     private final Queue<Turn> waiting = new ArrayDeque<>();
     private boolean isReading;
+    /** When the oldest read last got its turn. A queue that moves is only slow, so the patience counts from then. */
+    private long movedNanos;
 
     /** Spares each release the lock while nothing waits. */
     private volatile boolean isAnyWaiting;
 
     ReadTurns(ResponseBudget.Pool pool, Worker worker, int waitingMax, LongSupplier nanoClock) {
         this.nanoClock = nanoClock;
+        this.movedNanos = nanoClock.getAsLong();
         this.pool = pool;
         this.worker = worker;
         this.waitingMax = waitingMax;
@@ -89,7 +92,11 @@ final class ReadTurns {
         for (Iterator<Turn> turns = waiting.iterator(); !isReading && turns.hasNext(); ) {
             Turn turn = turns.next();
             boolean fits = pool.isWorthTrying(turn.wantedBytes);
-            if (fits || nanoClock.getAsLong() - turn.sinceNanos >= PATIENCE_NANOS) {
+            long now = nanoClock.getAsLong();
+            if (fits || Math.min(now - turn.sinceNanos, now - movedNanos) >= PATIENCE_NANOS) {
+                if (fits && turn.equals(waiting.peek())) {
+                    movedNanos = now;
+                }
                 turns.remove();
                 isReading = true;
                 return fits ? turn : turn.refused();

@@ -107,6 +107,18 @@ class ReadThreadsTest {
     }
 
     @Test
+    void aQueueThatMovesSlowlyRefusesNoRead() {
+        List<CompletableFuture<String>> outcomes =
+                Stream.generate(() -> read(300_000)).limit(20).toList();
+        while (!eventLoop.isEmpty()) {
+            nanos += ReadTurns.PATIENCE_NANOS / 2;
+            eventLoop.remove().run();
+            threads.runAll();
+        }
+        assertThat(outcomes).allSatisfy(outcome -> assertThat(outcome).isCompletedWithValue("row"));
+    }
+
+    @Test
     void aStopEndsTheWait() {
         var _ = read(300_000);
         CompletableFuture<String> waiting = read(300_000);
