@@ -192,8 +192,9 @@ public final class RaftNode implements Node {
         raftLoop.wake();
     }
 
-    /** Transfers leadership as a shutdown would, but keeps serving. The future completes even if that fails. */
+    /** Begins a shutdown: transfers the leadership, but keeps serving. The future completes even if that fails. */
     public CompletableFuture<Void> handOver() {
+        raftLoop.witness.stopping();
         CompletableFuture<Void> done = new CompletableFuture<>();
         transferLeadership(TransferRequests.MOST_ADVANCED, new TransferCallback() {
             @Override

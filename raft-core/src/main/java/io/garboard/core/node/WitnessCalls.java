@@ -52,6 +52,11 @@ final class WitnessCalls {
         return isWarranted;
     }
 
+    /** See {@link Witness#stopping}. Thread-safe. */
+    void stopping() {
+        var _ = submit(() -> witness.stopping());
+    }
+
     /** See {@link Witness#promise}. Passes the promise once it is durable, or null. Thread-safe. */
     void promise(Consumer<@Nullable LogPosition> done) {
         if (!submit(() -> {

@@ -76,12 +76,13 @@ public final class Witness {
     /** Whether this process has got its warrant itself, or has read a record that agrees with it. */
     private boolean isConfirmed;
 
-    /** For how much longer the member that has promised, this one or the other, may still be stopping. */
+    /** For how much longer the follower that has promised may still be stopping, rather than back. */
     private long stoppingTicks;
 
     /** Whether the follower is back, and may still be barred by its promise. */
     private boolean owesRelease;
 
+    private boolean isStopping;
     private boolean hasProposedChange;
     private long persistedTerm;
     private long walStalledTicks;
@@ -142,6 +143,11 @@ public final class Witness {
         return taken;
     }
 
+    /** Reports that this member stops. It then neither claims nor voids: the other could not undo that without it. */
+    public void stopping() {
+        isStopping = true;
+    }
+
     /** Asks for a read without the usual pause. */
     public void doubt() {
         isInDoubt = true;
@@ -184,9 +190,8 @@ public final class Witness {
             release(found);
         } else if (lacksClaim(found)) {
             claim(found);
-        } else if (found.namesBoth() && warrant.standing().bars(found) && other.leads() && stoppingTicks == 0) {
-            // The leader may not know of the promise. A void record brings a trial, and then a release. The trial needs
-            // both, so a member that is still stopping would leave the leader without a record to claim on.
+        } else if (found.namesBoth() && warrant.standing().bars(found) && other.leads() && !isStopping) {
+            // The leader may not know of the promise. A void record brings a trial, and then a release.
             next = WitnessRecord.of(found.series(), found.number() + 1, Kind.UNTRIED);
             create(Step.RELEASING);
         }
@@ -238,7 +243,6 @@ public final class Witness {
         }
         LogPosition upTo = new LogPosition(core.log().lastTerm() == core.term() ? core.lastIndex() : 0, core.term());
         warrant.promise(upTo);
-        stoppingTicks = restTicks;
         return upTo;
     }
 
@@ -332,7 +336,10 @@ public final class Witness {
     }
 
     private boolean needsRelease(WitnessRecord found) {
-        if (found.namesBoth()) {
+        if (warrant.standing().restsOnAPromise() && stoppingTicks > 0) {
+            // A release costs the warrant even if it fails, and the follower may be gone before the next try.
+            return false;
+        } else if (found.namesBoth()) {
             return owesRelease
                     || warrant.standing().hasWarrant()
                     || warrant.standing().bars(found);
@@ -471,7 +478,12 @@ public final class Witness {
     }
 
     private boolean wantsClaim() {
-        return !isAlone && other.isLost() && mayClaim() && !core.isWalStalled() && !core.holdsElections();
+        return !isAlone
+                && !isStopping
+                && other.isLost()
+                && mayClaim()
+                && !core.isWalStalled()
+                && !core.holdsElections();
     }
 
     private boolean wantsRelease() {

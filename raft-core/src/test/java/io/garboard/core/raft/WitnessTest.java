@@ -228,9 +228,32 @@ class WitnessTest {
     /** A void record would need a trial, and so the member that has stopped. */
     @Test
     void aMemberThatIsStoppingLeavesTheRecordForTheLeadersClaim() {
+        two.core().witness().stopping();
         two.promise(_ -> {});
         two.core().witness().doubt();
         run(3);
+
+        letOneGoOnAlone();
+    }
+
+    @Test
+    void aMemberThatIsStoppingDoesNotClaim() {
+        two.core().witness().stopping();
+        store.awayFor.add(1L);
+        cluster.cutOff(1);
+        run(100);
+
+        assertThat(store.claims).isZero();
+    }
+
+    @Test
+    void aLeaderRisksNoWarrantOnAReleaseToAMemberThatIsStopping() {
+        two.core().witness().stopping();
+        store.holdsCreations = true;
+        store.promise(two, one);
+        run(1);
+        one.core().witness().doubt();
+        run(5);
 
         letOneGoOnAlone();
     }
