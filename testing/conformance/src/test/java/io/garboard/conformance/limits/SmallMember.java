@@ -17,8 +17,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A member of a kit, with the settings for 256 MiB. With {@code -Dcgroup} it runs in a new cgroup of that size, and a
- * package's launcher chooses the settings.
+ * A member of a kit, with the settings for 256 MiB. With {@code -Dcgroup} it runs in a new cgroup of that size, or of
+ * {@code -Dmemory=384M}, and a package's launcher chooses the settings.
  */
 final class SmallMember implements AutoCloseable {
 
@@ -45,7 +45,7 @@ final class SmallMember implements AutoCloseable {
 
     private static String newCgroup() throws IOException {
         Path script = Binaries.repositoryRoot().resolve("testing/drivers/memory-cgroup");
-        Process maker = new ProcessBuilder(script.toString(), "256M")
+        Process maker = new ProcessBuilder(script.toString(), System.getProperty("memory", "256M"))
                 .redirectErrorStream(true)
                 .start();
         String output = String.join("\n", maker.inputReader().readAllLines());
