@@ -96,10 +96,12 @@ final class LogRetention {
                 .orElse(NONE);
     }
 
-    /** Returns the lowest index of the outgoing snapshots, which is remembered until no follower awaits one. */
+    /**
+     * Returns the lowest index of the outgoing snapshots, which is remembered until no follower awaits one. A silent
+     * follower counts until its install times out, since it may be restarting to load the snapshot.
+     */
     private long snapshotIndex(List<MemberProgress> progress) {
-        boolean awaited = progress.stream()
-                .anyMatch(member -> member.recentlyActive() && member.state() == MemberProgress.State.SNAPSHOT);
+        boolean awaited = progress.stream().anyMatch(member -> member.state() == MemberProgress.State.SNAPSHOT);
         long inUse = sender.lowestIndexInUse();
         if (inUse == NONE && !awaited) {
             snapshotIndex = NONE;
