@@ -273,7 +273,7 @@ public final class Witness {
             idleTicks = 0;
             isInDoubt = false;
             request = new Read();
-        } else if ((step == Step.SAVING_TERM && !isCurrent())
+        } else if ((step == Step.SAVING_TERM && (!isCurrent() || isStopping))
                 || (step == Step.COMMITTING && (!isCurrent() || other.isLost()))) {
             step = Step.IDLE;
         } else if (step == Step.SAVING_TERM && persistedTerm >= term) {

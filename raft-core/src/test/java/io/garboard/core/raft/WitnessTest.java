@@ -247,6 +247,21 @@ class WitnessTest {
     }
 
     @Test
+    void aMemberThatStopsWhileItSavesItsTermDoesNotClaim() {
+        store.awayFor.add(1L);
+        two.fsyncHangs = true;
+        cluster.cutOff(1);
+        run(100);
+        assertThat(two.core().term()).isGreaterThan(one.core().term());
+
+        two.core().witness().stopping();
+        two.core().witness().persistedTerm(two.core().term());
+        run(100);
+
+        assertThat(store.claims).isZero();
+    }
+
+    @Test
     void aLeaderRisksNoWarrantOnAReleaseToAMemberThatIsStopping() {
         two.core().witness().stopping();
         store.holdsCreations = true;
