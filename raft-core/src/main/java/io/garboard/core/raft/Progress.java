@@ -96,14 +96,12 @@ final class Progress {
     }
 
     /**
-     * Falls back to probing, unless a snapshot is being sent. Messages in flight may be lost, and the follower may have
-     * restarted.
+     * Falls back to probing, since messages in flight may be lost. The receiver of a snapshot may be restarting to load
+     * it, so the leader goes on waiting, and learns from its next response whether the snapshot is lost.
      */
-    void unreachable(long logStart) {
+    void unreachable() {
         if (state == State.REPLICATE) {
             startProbing(match + 1);
-        } else if (snapshotDelivered) {
-            probeAfterSnapshot(logStart);
         }
     }
 

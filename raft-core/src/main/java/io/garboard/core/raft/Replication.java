@@ -69,7 +69,7 @@ final class Replication {
     void unreachable(long memberId) {
         Progress progress = others.get(memberId);
         if (progress != null) {
-            progress.unreachable(core.log().firstIndex());
+            progress.unreachable();
         }
     }
 

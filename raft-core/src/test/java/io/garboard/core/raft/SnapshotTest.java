@@ -157,6 +157,22 @@ class SnapshotTest {
         assertThat(leader.needSnapshot).hasSize(3);
     }
 
+    /** It may be restarting to load the snapshot, and the WAL keeps the later entries only in this state. */
+    @Test
+    void theLeaderWaitsForAnUnreachableReceiverUntilTheInstallTimesOut() {
+        fallBehind();
+        cluster.tickAll(3);
+        leader.core().snapshotSent(3, true);
+        cluster.cutOff(3);
+        leader.core().reportUnreachable(3);
+
+        cluster.tickAll(299 * CoreCluster.ELECTION_TICKS);
+        assertThat(stateOfLagging()).isEqualTo(State.SNAPSHOT);
+
+        cluster.tickAll(2 * CoreCluster.ELECTION_TICKS);
+        assertThat(stateOfLagging()).isEqualTo(State.PROBE);
+    }
+
     @Test
     void unreachableMemberGetsNoSnapshot() {
         fallBehind();
