@@ -537,7 +537,9 @@ class MemoryLimitTest {
                                     .build()));
                 }
             }
-            attempt(() -> client.kv().compact(compaction(client, random.nextInt(2))));
+            // A physical compaction takes turns with the leases' commits, and so minutes on a busy machine.
+            attempt(() ->
+                    client.kv().withDeadlineAfter(10, TimeUnit.MINUTES).compact(compaction(client, random.nextInt(2))));
         }
     }
 
