@@ -4,6 +4,7 @@ package io.garboard.core.service;
 public final class MetricNames {
 
     public static final String SLOW_WATCHERS = "etcd_debugging_mvcc_slow_watcher_total";
+    public static final String HAS_LEADER = "etcd_server_has_leader";
     public static final String QUOTA = "etcd_server_quota_backend_bytes";
     public static final String SLOW_APPLIES = "etcd_server_slow_apply_total";
     public static final String SLOW_READ_INDEXES = "etcd_server_slow_read_indexes_total";

@@ -32,7 +32,8 @@ public record Facts(
         }
         // The members' reports may be from before a change of the membership.
         boolean isReady = witness.own().state() == WitnessStatus.State.READY && witness.readyMembers() == 2;
-        long tolerated = voters == 2 && reachable == 2 && isReady ? 1 : Math.max(0, reachable - (voters / 2 + 1));
+        long spare = voters == 2 && reachable == 2 && isReady ? 1 : Math.max(0, reachable - (voters / 2 + 1));
+        long tolerated = metrics.value(MetricNames.HAS_LEADER) == 0 ? 0 : spare;
         overview.setVoters((int) voters).setToleratedFailures((int) tolerated);
         add(overview, "redundancy", redundancy(tolerated, voters, reachable));
         if (witness.own().state() != WitnessStatus.State.OFF) {

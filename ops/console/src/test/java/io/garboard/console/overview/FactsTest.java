@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.garboard.console.wire.Fact;
 import io.garboard.console.wire.MemberHealth;
 import io.garboard.console.wire.OverviewResponse;
+import io.garboard.core.service.MetricNames;
 import io.garboard.core.service.WitnessStatus;
 import java.time.Instant;
 import java.util.Map;
@@ -12,6 +13,7 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class FactsTest {
 
@@ -57,6 +59,23 @@ class FactsTest {
             })
     void redundancyCountsOnlyReachableVoters(int voters, int reachable, String text) {
         assertThat(facts(MemberHealth.getDefaultInstance(), voters, reachable)).containsEntry("redundancy", text);
+    }
+
+    /** Members that wait for a later history respond, and may have a usable witness, but take no write. */
+    @ParameterizedTest
+    @ValueSource(ints = {2, 3})
+    void votersWithoutALeaderTolerateNoFailure(int voters) {
+        OverviewResponse.Builder overview = OverviewResponse.newBuilder();
+        var witness = new Facts.Witnessed(new WitnessStatus(WitnessStatus.State.READY, "m2", ""), 2);
+
+        new Facts(
+                        name -> name.equals(MetricNames.HAS_LEADER) ? Map.of(Map.of(), 0.0) : Map.of(),
+                        true,
+                        MemberHealth::getDefaultInstance,
+                        () -> Instant.EPOCH)
+                .addTo(overview, 0, voters, voters, witness);
+
+        assertThat(overview.getToleratedFailures()).isZero();
     }
 
     @Test
