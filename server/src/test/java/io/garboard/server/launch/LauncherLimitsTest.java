@@ -29,7 +29,10 @@ class LauncherLimitsTest {
             4:memory:/            | memory/memory.limit_in_bytes     | 9223372036854771712 | -Xmx6144m
             0::/                  | memory.max                       | 201326592           | -Xmx56m -XX:MaxDirectMemorySize=56m
             0::/                  | memory.max                       | 268435456           | -Xmx72m -XX:MaxDirectMemorySize=56m
-            0::/                  | memory.max                       | 402653184           | -Xmx153m -XX:MaxDirectMemorySize=112m
+            0::/                  | memory.max                       | 402653184           | -Xmx153m -XX:MaxDirectMemorySize=103m
+            0::/                  | memory.max                       | 402653184           | TieredStopAtLevel=1
+            0::/                  | memory.max                       | 536870912           | -Xmx204m -XX:MaxDirectMemorySize=132m
+            0::/                  | memory.max                       | 1073741824          | -Xmx409m -XX:MaxDirectMemorySize=409m
             0::/                  | memory.max                       | 134217728           | limit is 128 MiB, and a server needs at least 192 MiB
             0::/                  | memory.max                       | 268435456           | UseSerialGC -Xms24m -Xmn12m
             0::/                  | memory.max                       | 268435456           | TieredStopAtLevel=1
