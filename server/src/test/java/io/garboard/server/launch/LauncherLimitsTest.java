@@ -31,6 +31,7 @@ class LauncherLimitsTest {
             0::/                  | memory.max                       | 268435456           | -Xmx72m -XX:MaxDirectMemorySize=56m
             0::/                  | memory.max                       | 402653184           | -Xmx153m -XX:MaxDirectMemorySize=103m
             0::/                  | memory.max                       | 402653184           | TieredStopAtLevel=1
+            0::/                  | memory.max                       | 524288000           | -Xmx200m -XX:MaxDirectMemorySize=132m
             0::/                  | memory.max                       | 536870912           | -Xmx204m -XX:MaxDirectMemorySize=132m
             0::/                  | memory.max                       | 1073741824          | -Xmx409m -XX:MaxDirectMemorySize=409m
             0::/                  | memory.max                       | 134217728           | limit is 128 MiB, and a server needs at least 192 MiB
