@@ -537,9 +537,7 @@ class MemoryLimitTest {
                                     .build()));
                 }
             }
-            // A physical compaction takes turns with the leases' commits, and so minutes on a busy machine.
-            attempt(() ->
-                    client.kv().withDeadlineAfter(10, TimeUnit.MINUTES).compact(compaction(client, random.nextInt(2))));
+            attempt(() -> client.kv().compact(compaction(client, random.nextInt(2))));
         }
     }
 
