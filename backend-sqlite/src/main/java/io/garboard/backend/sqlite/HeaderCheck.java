@@ -11,10 +11,10 @@ import java.nio.file.Path;
 
 /**
  * Validates a database file before SQLite opens it, because SQLite would treat a file that is truncated near its start
- * as an empty database, and initialize it.
+ * as an empty database, and initialize it. It would treat an unknown write version like a read-only disk.
  *
  * <pre>
- *  0 "SQLite format 3" and a zero byte     16 page size u16 (1 means 65,536)
+ *  0 "SQLite format 3" and a zero byte     16 page size u16 (1 means 65,536)     18 write version u8
  * 28 pages u32     68 application u32      all big-endian: https://sqlite.org/fileformat.html
  * </pre>
  */
@@ -26,6 +26,8 @@ final class HeaderCheck {
     private static final int HEADER_BYTES = 100;
     private static final byte[] MAGIC = "SQLite format 3\0".getBytes(StandardCharsets.US_ASCII);
     private static final int PAGE_SIZE_AT = 16;
+    private static final int WRITE_VERSION_AT = 18;
+    private static final int WRITE_VERSION_MAX = 2;
     private static final int PAGES_AT = 28;
     private static final int APPLICATION_AT = 68;
 
@@ -46,7 +48,8 @@ final class HeaderCheck {
             if (!header.slice(0, MAGIC.length).equals(ByteBuffer.wrap(MAGIC))) {
                 throw corrupt(file, "it has no SQLite header");
             }
-            if (header.getInt(APPLICATION_AT) != APPLICATION) {
+            if (header.getInt(APPLICATION_AT) != APPLICATION
+                    || Byte.toUnsignedInt(header.get(WRITE_VERSION_AT)) > WRITE_VERSION_MAX) {
                 throw corrupt(file, "its header is invalid, or it is not a database of this backend");
             }
             long pageBytes = header.getShort(PAGE_SIZE_AT) == 1 ? 65_536 : header.getShort(PAGE_SIZE_AT);
@@ -63,7 +66,6 @@ final class HeaderCheck {
     }
 
     private static StorageException corrupt(Path file, String what) {
-        return StorageException.damage(
-                "database " + file + " is corrupt: " + what + ": restore from a backup or from another member");
+        return StorageException.damage(SqliteFailures.corruption(file, what));
     }
 }

@@ -13,8 +13,9 @@ import org.sqlite.SQLiteException;
 final class SqliteFailures {
 
     /** SQLite's primary result codes, the low byte of the extended codes: https://sqlite.org/rescode.html */
-    private static final int BUSY = 5;
+    private static final int ERROR = 1;
 
+    private static final int BUSY = 5;
     private static final int LOCKED = 6;
     private static final int NO_MEMORY = 7;
     private static final int IO_ERROR = 10;
@@ -34,6 +35,20 @@ final class SqliteFailures {
      */
     static StorageException of(SQLException e, String operation, Database database) {
         return of(e, operation, database.file(), isDamage(e) && database.isCorrupt());
+    }
+
+    /**
+     * Translates a failure to open the write connection. Its statements fit every intact database, so SQLite's generic
+     * error means a corrupt schema, such as a changed column name, which passes the integrity check.
+     */
+    static StorageException ofOpening(SQLException e, Database database) {
+        return (e.getErrorCode() & 0xff) == ERROR
+                ? StorageException.damage(corruption(database.file(), "its schema is invalid: " + e.getMessage()), e)
+                : of(e, "open", database);
+    }
+
+    static String corruption(Path file, String what) {
+        return "database " + file + " is corrupt: " + what + ": restore from a backup or from another member";
     }
 
     /** Translates a failure to write a new file, which is no proof that stored data is corrupt. */

@@ -140,7 +140,7 @@ final class SqliteStorage implements StateMachineStorage {
                 open = Writer.open(database, tables, options.maxSizeBytes());
                 writer = open;
             } catch (SQLException e) {
-                throw SqliteFailures.of(e, "open", database);
+                throw SqliteFailures.ofOpening(e, database);
             } catch (IOException e) {
                 throw SqliteFailures.of(e, "open", database.file());
             }
