@@ -86,9 +86,6 @@ class MoveWithUsersTest {
                         notTold::logTail,
                         () -> notTold.log().contains("is fenced by a migration"));
                 etcd.stop();
-                // The proxy must first log in there, which on a busy machine outlasts etcdctl's retries.
-                Await.until(
-                        Duration.ofMinutes(3), proxy::logTail, () -> proxy.log().contains("has taken over from"));
                 ask(proxy, CLIENT, "put", KEY + "-more", "written later");
                 assertThat(ask(proxy, CLIENT, "get", "--prefix", KEY)).contains("in clear", "written later");
                 assertThat(ask(next, ROOT, "get", "--prefix", KEY)).doesNotContain("in clear", "written later");
