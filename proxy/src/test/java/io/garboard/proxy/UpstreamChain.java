@@ -50,10 +50,18 @@ final class UpstreamChain implements AutoCloseable {
     }
 
     private static UpstreamConfig cluster(RunningProxy... members) {
+        return clusterFor(null, members);
+    }
+
+    static UpstreamConfig clusterFor(UpstreamConfig.User user, RunningProxy... members) {
         return new UpstreamConfig(
                 Stream.of(members).map(RunningProxy::url).toList(),
                 new ClientTlsFiles(TlsConfig.of(TlsConfig.NO_FILE, TlsConfig.NO_FILE)),
-                null);
+                user);
+    }
+
+    boolean hasLeader() {
+        return upstream.hasLeader();
     }
 
     <T> T client(Class<T> stub) {

@@ -4,12 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.garboard.client.UpstreamConfig.User;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.member.Eventually;
 import io.garboard.core.row.CopyMark;
 import io.garboard.core.service.FenceAlarms;
 import io.garboard.etcd.rpc.AlarmMember;
 import io.garboard.etcd.rpc.AlarmType;
+import io.garboard.etcd.rpc.AuthenticateResponse;
 import io.garboard.etcd.rpc.KVGrpc.KVBlockingStub;
 import io.garboard.etcd.rpc.KVGrpc.KVStub;
 import io.garboard.etcd.rpc.PutRequest;
@@ -27,9 +29,11 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
 import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 /** A proxy whose upstream is replaced, or about to be. */
 final class UpstreamSuccessionTest {
@@ -187,6 +191,64 @@ final class UpstreamSuccessionTest {
                         .isOne();
             }
         }
+    }
+
+    /** A busy member, or a high {@code --bcrypt-cost}: the login takes longer than any check waits. */
+    @Test
+    void aSuccessorWhoseLoginIsSlowTakesOver() throws Exception {
+        try (RunningProxy old = new RunningProxy();
+                RunningProxy first = new RunningProxy();
+                RunningProxy second = new RunningProxy()) {
+            for (RunningProxy next : List.of(first, second)) {
+                next.member.requiresToken = true;
+                next.member.authenticate = callback -> CompletableFuture.delayedExecutor(4, TimeUnit.SECONDS)
+                        .execute(() -> callback.succeed(AuthenticateResponse.newBuilder()
+                                .setToken("token")
+                                .build()));
+            }
+            try (UpstreamChain proxy = proxyWithUser(old, first, second)) {
+                takeOver(first);
+                takeOver(second);
+                old.server.stop();
+
+                awaitWrite(proxy);
+            }
+        }
+    }
+
+    @Test
+    @Timeout(120)
+    void aSuccessorsMemberThatNeverEndsALoginIsPassedOver() throws Exception {
+        try (RunningProxy old = new RunningProxy();
+                RunningProxy stuck = new RunningProxy();
+                RunningProxy well = new RunningProxy()) {
+            stuck.member.requiresToken = true;
+            stuck.member.authenticate = _ -> {};
+            takeOver(well);
+            old.server.stop();
+
+            try (UpstreamChain proxy = proxyWithUser(old, stuck, well)) {
+                awaitWrite(proxy);
+                assertThat(well.client(KVBlockingStub.class).range(GET).getCount())
+                        .isOne();
+            }
+        }
+    }
+
+    private static UpstreamChain proxyWithUser(RunningProxy old, RunningProxy... successor) throws Exception {
+        User user = new User("root", "secret");
+        return new UpstreamChain(UpstreamChain.clusterFor(user, old), UpstreamChain.clusterFor(user, successor));
+    }
+
+    private static void awaitWrite(UpstreamChain proxy) {
+        KVBlockingStub kv = proxy.client(KVBlockingStub.class);
+        Eventually.holds("the successor takes a write", () -> {
+            try {
+                return kv.withDeadlineAfter(5, TimeUnit.SECONDS).put(put("new")).hasHeader() && proxy.hasLeader();
+            } catch (StatusRuntimeException _) {
+                return false;
+            }
+        });
     }
 
     @Test

@@ -90,11 +90,21 @@ public final class UpstreamEndpoints {
     }
 
     /** Switches calls to endpoint {@code to}, unless {@code from} is no longer the current endpoint. */
-    public void change(int from, int to, String why) {
+    void change(int from, int to, String why) {
         if (from != to && current.compareAndSet(from, to)) {
             LOG.warn("switching to upstream endpoint {} from {}: {}", urls.get(to), urls.get(from), why);
             // The old endpoint is no longer monitored, so dead calls on it would go unnoticed.
             abandon(from, why);
+        }
+    }
+
+    /** Moves on from an endpoint that has failed a {@link #read}. A slow login is awaited, which leaving would abort. */
+    public void tryNext(int from, String why) {
+        Runnable leave = () -> change(from, (from + 1) % urls.size(), why);
+        if (login == null) {
+            leave.run();
+        } else {
+            login.unlessLoginSucceeds(leave);
         }
     }
 

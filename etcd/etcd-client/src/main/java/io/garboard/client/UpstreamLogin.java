@@ -8,11 +8,10 @@ import io.garboard.etcd.rpc.AuthGrpc;
 import io.garboard.etcd.rpc.AuthenticateRequest;
 import io.garboard.etcd.rpc.AuthenticateResponse;
 import io.grpc.Status;
-import java.util.ArrayList;
 import java.util.EnumSet;
-import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -27,7 +26,11 @@ final class UpstreamLogin {
 
     private static final EtcdMethod<AuthenticateRequest, AuthenticateResponse> AUTHENTICATE =
             EtcdMethod.local(AuthGrpc.getAuthenticateMethod(), AuthenticateResponse.parser());
-    private static final long TIMEOUT_MILLIS = 2_500;
+    /** Less than the monitor's timeout, so that a member with a stuck login does not count as a dead host. */
+    private static final long WAIT_MILLIS = 2_500;
+    /** A login outlives the calls that wait for it: bcrypt can take seconds, and a late token serves the next call. */
+    private static final long TIMEOUT_MILLIS = 10_000;
+
     static final Set<EtcdError> TOKEN_ERRORS =
             EnumSet.of(EtcdError.USER_EMPTY, EtcdError.INVALID_AUTH_TOKEN, EtcdError.AUTH_OLD_REVISION);
 
@@ -36,18 +39,19 @@ final class UpstreamLogin {
         void call(Opening opening, UpstreamCall.Listener listener, Consumer<UpstreamCall> opened);
     }
 
-    /** A call that waits for a new token, and the listener to notify if the login fails. */
-    private record Waiting(Runnable begin, UpstreamCall.Listener listener) {}
-
     private final User user;
     private final Target cluster;
-    private final List<Waiting> waiting = new ArrayList<>();
+    private final Status noResponse;
+
+    /** The outcome of the latest login. Replaced only under this object's lock. */
+    private volatile CompletableFuture<Status> latest = CompletableFuture.completedFuture(Status.OK);
 
     private volatile @Nullable String token;
 
     UpstreamLogin(User user, Target cluster) {
         this.user = user;
         this.cluster = cluster;
+        this.noResponse = Status.UNAVAILABLE.withDescription("no response to the authentication of " + user);
     }
 
     void call(Opening opening, UpstreamCall.Listener listener, Consumer<UpstreamCall> opened) {
@@ -57,8 +61,22 @@ final class UpstreamLogin {
             cluster.call(opening.withToken(sentToken), retrying(sentToken, begin, listener), opened);
         } else {
             // Log in first: a watch with a bad token gets an error response, not a failed call that could be retried.
-            renew(token, new Waiting(begin, listener));
+            renew(token, begin, listener);
         }
+    }
+
+    /** Runs the action now if no login is in progress, and otherwise only if that login fails. */
+    void unlessLoginSucceeds(Runnable action) {
+        CompletableFuture<Status> login = latest;
+        if (login.isDone()) {
+            action.run();
+            return;
+        }
+        var _ = login.thenAccept(status -> {
+            if (!status.isOk()) {
+                action.run();
+            }
+        });
     }
 
     /** Returns a listener that logs in and retries the call once if its token is rejected. */
@@ -88,7 +106,7 @@ final class UpstreamLogin {
             public void ended(Status status, boolean unseen) {
                 if (!status.isOk()
                         && TOKEN_ERRORS.contains(UpstreamFailure.of(status).error())) {
-                    renew(sentToken, new Waiting(again, listener));
+                    renew(sentToken, again, listener);
                 } else {
                     listener.ended(status, unseen);
                 }
@@ -97,53 +115,54 @@ final class UpstreamLogin {
     }
 
     /** Starts the call after a new login, or at once if the refused token has already been replaced. */
-    private void renew(@Nullable String refused, Waiting call) {
-        boolean isRefused;
+    private void renew(@Nullable String refused, Runnable begin, UpstreamCall.Listener listener) {
+        CompletableFuture<Status> login;
         boolean isFirst;
-        synchronized (waiting) {
-            isRefused = Objects.equals(refused, token);
-            isFirst = isRefused && waiting.isEmpty();
-            if (isRefused) {
-                waiting.add(call);
+        synchronized (this) {
+            boolean isRefused = Objects.equals(refused, token);
+            isFirst = isRefused && latest.isDone();
+            if (isFirst) {
+                latest = new CompletableFuture<>();
             }
+            login = isRefused ? latest : null;
         }
+        if (login == null) {
+            begin.run();
+            return;
+        }
+        var _ = login.copy()
+                .completeOnTimeout(noResponse, WAIT_MILLIS, TimeUnit.MILLISECONDS)
+                .thenAccept(status -> {
+                    if (status.isOk()) {
+                        begin.run();
+                    } else {
+                        listener.ended(status, false);
+                    }
+                });
         if (isFirst) {
-            authenticate();
-        } else if (!isRefused) {
-            call.begin.run();
+            authenticate(login);
         }
     }
 
-    private void authenticate() {
-
+    private void authenticate(CompletableFuture<Status> outcome) {
         var _ = UnaryCall.ask(
                         (opening, listener) -> cluster.call(opening.withToken(null), listener, _ -> {}),
                         AUTHENTICATE,
                         user.login(),
                         TIMEOUT_MILLIS)
                 .orTimeout(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
-                .whenComplete(this::onLoginComplete);
+                .whenComplete((response, failure) -> {
+                    token = response == null ? null : response.getToken();
+                    outcome.complete(failure == null ? Status.OK : statusOf(failure));
+                });
     }
 
-    private List<Waiting> ready(@Nullable String next) {
-        synchronized (waiting) {
-            token = next;
-            List<Waiting> ready = List.copyOf(waiting);
-            waiting.clear();
-            return ready;
+    private Status statusOf(Throwable failure) {
+        if (!(failure instanceof RefusedException refusal)) {
+            return noResponse;
         }
-    }
-
-    private void onLoginComplete(@Nullable AuthenticateResponse response, @Nullable Throwable failure) {
-        if (response != null) {
-            ready(response.getToken()).forEach(call -> call.begin.run());
-        } else if (failure instanceof RefusedException refusal && refusal.error() == EtcdError.AUTH_NOT_ENABLED) {
-            ready(null).forEach(call -> call.begin.run());
-        } else {
-            Status status = failure instanceof RefusedException refusal
-                    ? Status.fromCodeValue(refusal.error().code().number()).withDescription(refusal.getMessage())
-                    : Status.UNAVAILABLE.withDescription("no response to the authentication of " + user);
-            ready(null).forEach(call -> call.listener.ended(status, false));
-        }
+        return refusal.error() == EtcdError.AUTH_NOT_ENABLED
+                ? Status.OK
+                : Status.fromCodeValue(refusal.error().code().number()).withDescription(refusal.getMessage());
     }
 }

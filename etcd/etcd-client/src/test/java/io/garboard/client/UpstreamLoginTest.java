@@ -15,13 +15,15 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 /** The user of a proxy, in front of an etcd that takes the newest token alone. */
 class UpstreamLoginTest {
 
-    private final List<String> ends = new ArrayList<>();
+    private final List<String> ends = new CopyOnWriteArrayList<>();
     /** Logins that wait for their answers. */
     private final Queue<Runnable> logins = new ArrayDeque<>();
 
@@ -138,6 +140,21 @@ class UpstreamLoginTest {
         call(true);
         logins.remove().run();
         assertThat(ends).hasSize(3).last().isEqualTo("");
+    }
+
+    /** Its callers must not take a member that is slow to log in for a silent one. */
+    @Test
+    @Timeout(60)
+    void aCallFailsBeforeASlowLoginWhoseTokenServesTheNext() throws InterruptedException {
+        call(true);
+        while (ends.isEmpty()) {
+            Thread.sleep(10);
+        }
+        logins.remove().run();
+        call(true);
+
+        assertThat(logins).isEmpty();
+        assertThat(ends).hasSize(2).endsWith("").first().asString().startsWith("no response to the authentication");
     }
 
     @Test

@@ -218,7 +218,11 @@ public final class FakeKv implements KvService {
         if (request.getSuccessCount() > 0
                 && request.getSuccess(0).getRequestRange().getKey().equals(CopyMark.KEY)) {
             // A proxy in front reads the migration keys at any time, which a test's settings are not meant for.
-            callback.succeed(ranges(request));
+            if (member.lacksToken(context)) {
+                callback.fail(EtcdError.USER_EMPTY);
+            } else {
+                callback.succeed(ranges(request));
+            }
             return;
         }
         this.context = context;

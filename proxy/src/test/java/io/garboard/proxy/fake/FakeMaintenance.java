@@ -44,7 +44,7 @@ public final class FakeMaintenance implements MaintenanceService {
 
     @Override
     public void status(RequestContext context, StatusRequest request, ResponseCallback<StatusResponse> callback) {
-        EtcdError refusal = statusRefusal;
+        EtcdError refusal = member.lacksToken(context) ? EtcdError.USER_EMPTY : statusRefusal;
         if (refusal != null) {
             callback.fail(refusal);
             return;

@@ -4,6 +4,7 @@ import io.garboard.core.error.EtcdError;
 import io.garboard.core.service.AuthService;
 import io.garboard.core.service.Member;
 import io.garboard.core.service.MemberMetrics;
+import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.ResponseCallback;
 import io.garboard.core.task.HeapBudget;
 import io.garboard.etcd.rpc.AlarmMember;
@@ -32,12 +33,19 @@ public final class FakeMember implements Member {
 
     public volatile Consumer<ResponseCallback<AuthenticateResponse>> authenticate =
             callback -> callback.fail(EtcdError.AUTH_NOT_ENABLED);
+    /** Whether a proxy's own requests, for the status and the migration's keys, need a token. */
+    public volatile boolean requiresToken;
+
     public volatile boolean learner;
     public volatile String unavailability = "";
     public volatile Map<String, Long> learnerPromotionsFailed = Map.of();
     public volatile List<AlarmMember> raised = List.of();
 
     private final HeapBudget heap = new HeapBudget(Runtime.getRuntime().maxMemory());
+
+    boolean lacksToken(RequestContext context) {
+        return requiresToken && context.credentials().token() == null;
+    }
 
     @Override
     public HeapBudget heap() {

@@ -288,8 +288,8 @@ public final class UpstreamSuccession implements ClusterRoute {
             }
             lastError = error;
             if (cluster != upstream || !started) {
-                // Tries the next endpoint. Automatic failover covers only the cluster in use, and only after startup.
-                cluster.change(endpoint, (endpoint + 1) % cluster.size(), error);
+                // Automatic failover covers only the cluster in use, and only after startup.
+                cluster.tryNext(endpoint, error);
             }
             return null;
         }
