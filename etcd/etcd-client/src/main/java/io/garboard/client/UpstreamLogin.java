@@ -26,7 +26,7 @@ final class UpstreamLogin {
 
     private static final EtcdMethod<AuthenticateRequest, AuthenticateResponse> AUTHENTICATE =
             EtcdMethod.local(AuthGrpc.getAuthenticateMethod(), AuthenticateResponse.parser());
-    /** Less than the monitor's timeout, so that a member with a stuck login does not count as a dead host. */
+    /** For a unary call. Less than the monitor's timeout, so that a stuck login does not count as a dead host. */
     private static final long WAIT_MILLIS = 2_500;
     /** A login outlives the calls that wait for it: bcrypt can take seconds, and a late token serves the next call. */
     private static final long TIMEOUT_MILLIS = 10_000;
@@ -61,7 +61,7 @@ final class UpstreamLogin {
             cluster.call(opening.withToken(sentToken), retrying(sentToken, begin, listener), opened);
         } else {
             // Log in first: a watch with a bad token gets an error response, not a failed call that could be retried.
-            renew(token, begin, listener);
+            renew(token, TIMEOUT_MILLIS, begin, listener);
         }
     }
 
@@ -106,7 +106,7 @@ final class UpstreamLogin {
             public void ended(Status status, boolean unseen) {
                 if (!status.isOk()
                         && TOKEN_ERRORS.contains(UpstreamFailure.of(status).error())) {
-                    renew(sentToken, again, listener);
+                    renew(sentToken, WAIT_MILLIS, again, listener);
                 } else {
                     listener.ended(status, unseen);
                 }
@@ -115,7 +115,7 @@ final class UpstreamLogin {
     }
 
     /** Starts the call after a new login, or at once if the refused token has already been replaced. */
-    private void renew(@Nullable String refused, Runnable begin, UpstreamCall.Listener listener) {
+    private void renew(@Nullable String refused, long waitMillis, Runnable begin, UpstreamCall.Listener listener) {
         CompletableFuture<Status> login;
         boolean isFirst;
         synchronized (this) {
@@ -131,7 +131,7 @@ final class UpstreamLogin {
             return;
         }
         var _ = login.copy()
-                .completeOnTimeout(noResponse, WAIT_MILLIS, TimeUnit.MILLISECONDS)
+                .completeOnTimeout(noResponse, waitMillis, TimeUnit.MILLISECONDS)
                 .thenAccept(status -> {
                     if (status.isOk()) {
                         begin.run();

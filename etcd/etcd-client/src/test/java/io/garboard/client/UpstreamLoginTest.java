@@ -157,6 +157,20 @@ class UpstreamLoginTest {
         assertThat(ends).hasSize(2).endsWith("").first().asString().startsWith("no response to the authentication");
     }
 
+    /** A stream never uses an earlier token, so a late one would not serve its next attempt. */
+    @Test
+    @Timeout(60)
+    void aStreamWaitsForASlowLogin() throws InterruptedException {
+        call(false);
+        call(true);
+        while (ends.isEmpty()) {
+            Thread.sleep(10);
+        }
+        logins.remove().run();
+
+        assertThat(ends).hasSize(2).endsWith("");
+    }
+
     @Test
     void aCallKeepsItsMemoryBounds() {
         call(true);
