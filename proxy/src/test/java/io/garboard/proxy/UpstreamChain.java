@@ -60,8 +60,8 @@ final class UpstreamChain implements AutoCloseable {
                 user);
     }
 
-    boolean hasLeader() {
-        return upstream.hasLeader();
+    UpstreamMember upstream() {
+        return upstream;
     }
 
     <T> T client(Class<T> stub) {

@@ -4,8 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.garboard.client.UpstreamConfig.User;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.member.Eventually;
+import io.garboard.core.row.CopyMark;
+import io.garboard.core.service.RequestContext;
+import io.garboard.core.service.Responses;
+import io.garboard.core.service.WatchStream;
 import io.garboard.etcd.mvcc.Event;
 import io.garboard.etcd.mvcc.KeyValue;
 import io.garboard.etcd.rpc.AuthGrpc.AuthBlockingStub;
@@ -16,10 +21,13 @@ import io.garboard.etcd.rpc.KVGrpc.KVStub;
 import io.garboard.etcd.rpc.PutRequest;
 import io.garboard.etcd.rpc.RangeRequest;
 import io.garboard.etcd.rpc.RangeResponse;
+import io.garboard.etcd.rpc.RequestOp;
+import io.garboard.etcd.rpc.TxnRequest;
 import io.garboard.etcd.rpc.WatchCreateRequest;
 import io.garboard.etcd.rpc.WatchGrpc.WatchStub;
 import io.garboard.etcd.rpc.WatchRequest;
 import io.garboard.etcd.rpc.WatchResponse;
+import io.garboard.etcd.wire.TxnResponse;
 import io.garboard.proxy.fake.FakeWatch;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -246,6 +254,30 @@ final class UpstreamMemberTest {
 
         @Override
         public void onCompleted() {}
+    }
+
+    /** The proxy's start and {@code undelete} do not repeat their calls. */
+    @Test
+    void ownCallsWaitForASlowLogin() throws Exception {
+        try (RunningProxy etcd = new RunningProxy()) {
+            etcd.member.logInSlowly();
+            try (UpstreamChain proxy =
+                    new UpstreamChain(UpstreamChain.clusterFor(new User("root", "secret"), etcd), null)) {
+                TxnRequest read = TxnRequest.newBuilder()
+                        .addSuccess(RequestOp.newBuilder()
+                                .setRequestRange(RangeRequest.newBuilder().setKey(CopyMark.KEY)))
+                        .build();
+                TxnResponse response =
+                        Responses.await(callback -> proxy.upstream().kv().txn(RequestContext.INTERNAL, read, callback));
+                assertThat(response.getResponsesCount()).isOne();
+
+                WatchStream watch = proxy.upstream().watch().open(RequestContext.INTERNAL, () -> {});
+                watch.create(create(false).getCreateRequest());
+                Eventually.holds("it is created or fails", () -> watch.poll() != null || watch.ended() != null);
+                assertThat(watch.ended()).isNull();
+                watch.close();
+            }
+        }
     }
 
     @Test

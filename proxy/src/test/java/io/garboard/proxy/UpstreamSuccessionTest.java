@@ -11,7 +11,6 @@ import io.garboard.core.row.CopyMark;
 import io.garboard.core.service.FenceAlarms;
 import io.garboard.etcd.rpc.AlarmMember;
 import io.garboard.etcd.rpc.AlarmType;
-import io.garboard.etcd.rpc.AuthenticateResponse;
 import io.garboard.etcd.rpc.KVGrpc.KVBlockingStub;
 import io.garboard.etcd.rpc.KVGrpc.KVStub;
 import io.garboard.etcd.rpc.PutRequest;
@@ -29,7 +28,6 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
 import java.util.Queue;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -199,13 +197,8 @@ final class UpstreamSuccessionTest {
         try (RunningProxy old = new RunningProxy();
                 RunningProxy first = new RunningProxy();
                 RunningProxy second = new RunningProxy()) {
-            for (RunningProxy next : List.of(first, second)) {
-                next.member.requiresToken = true;
-                next.member.authenticate = callback -> CompletableFuture.delayedExecutor(4, TimeUnit.SECONDS)
-                        .execute(() -> callback.succeed(AuthenticateResponse.newBuilder()
-                                .setToken("token")
-                                .build()));
-            }
+            first.member.logInSlowly();
+            second.member.logInSlowly();
             try (UpstreamChain proxy = proxyWithUser(old, first, second)) {
                 takeOver(first);
                 takeOver(second);
@@ -244,7 +237,8 @@ final class UpstreamSuccessionTest {
         KVBlockingStub kv = proxy.client(KVBlockingStub.class);
         Eventually.holds("the successor takes a write", () -> {
             try {
-                return kv.withDeadlineAfter(5, TimeUnit.SECONDS).put(put("new")).hasHeader() && proxy.hasLeader();
+                return kv.withDeadlineAfter(5, TimeUnit.SECONDS).put(put("new")).hasHeader()
+                        && proxy.upstream().hasLeader();
             } catch (StatusRuntimeException _) {
                 return false;
             }

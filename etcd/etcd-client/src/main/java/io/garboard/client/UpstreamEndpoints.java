@@ -36,6 +36,9 @@ public final class UpstreamEndpoints {
 
     private static final long GOAWAY_MILLIS = 1_000;
 
+    /** Less than the monitor's timeout, so that a member with a stuck login does not count as a dead host. */
+    private static final long MEMBER_LOGIN_WAIT_MILLIS = 2_500;
+
     private final List<ListenUrl> urls;
     private final UpstreamConfig config;
     private final CertificateGuard guard = new CertificateGuard();
@@ -56,11 +59,13 @@ public final class UpstreamEndpoints {
         config.loadTls();
         this.urls = config.endpoints();
         User user = config.user();
-        this.login = user == null ? null : new UpstreamLogin(user, this::begin);
+        this.login = user == null ? null : new UpstreamLogin(user, UpstreamLogin.TIMEOUT_MILLIS, this::begin);
         for (int i = 0; user != null && i < urls.size(); i++) {
             int endpoint = i;
             logins.add(new UpstreamLogin(
-                    user, (opening, listener, opened) -> beginAt(endpoint, opening, listener, opened)));
+                    user,
+                    MEMBER_LOGIN_WAIT_MILLIS,
+                    (opening, listener, opened) -> beginAt(endpoint, opening, listener, opened)));
         }
         this.config = config;
         this.transport = transport;

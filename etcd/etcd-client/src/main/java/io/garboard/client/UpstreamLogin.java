@@ -26,10 +26,9 @@ final class UpstreamLogin {
 
     private static final EtcdMethod<AuthenticateRequest, AuthenticateResponse> AUTHENTICATE =
             EtcdMethod.local(AuthGrpc.getAuthenticateMethod(), AuthenticateResponse.parser());
-    /** For a unary call. Less than the monitor's timeout, so that a stuck login does not count as a dead host. */
-    private static final long WAIT_MILLIS = 2_500;
-    /** A login outlives the calls that wait for it: bcrypt can take seconds, and a late token serves the next call. */
-    private static final long TIMEOUT_MILLIS = 10_000;
+
+    /** bcrypt can take seconds. Callers that block wait for ten, and can retry only if they get the error first. */
+    static final long TIMEOUT_MILLIS = 9_000;
 
     static final Set<EtcdError> TOKEN_ERRORS =
             EnumSet.of(EtcdError.USER_EMPTY, EtcdError.INVALID_AUTH_TOKEN, EtcdError.AUTH_OLD_REVISION);
@@ -41,6 +40,7 @@ final class UpstreamLogin {
 
     private final User user;
     private final Target cluster;
+    private final long waitMillis;
     private final Status noResponse;
 
     /** The outcome of the latest login. Replaced only under this object's lock. */
@@ -48,8 +48,10 @@ final class UpstreamLogin {
 
     private volatile @Nullable String token;
 
-    UpstreamLogin(User user, Target cluster) {
+    /** @param waitMillis how long a call waits for a login. The login goes on, and its token serves the next call. */
+    UpstreamLogin(User user, long waitMillis, Target cluster) {
         this.user = user;
+        this.waitMillis = waitMillis;
         this.cluster = cluster;
         this.noResponse = Status.UNAVAILABLE.withDescription("no response to the authentication of " + user);
     }
@@ -61,7 +63,7 @@ final class UpstreamLogin {
             cluster.call(opening.withToken(sentToken), retrying(sentToken, begin, listener), opened);
         } else {
             // Log in first: a watch with a bad token gets an error response, not a failed call that could be retried.
-            renew(token, TIMEOUT_MILLIS, begin, listener);
+            renew(token, begin, listener);
         }
     }
 
@@ -106,7 +108,7 @@ final class UpstreamLogin {
             public void ended(Status status, boolean unseen) {
                 if (!status.isOk()
                         && TOKEN_ERRORS.contains(UpstreamFailure.of(status).error())) {
-                    renew(sentToken, WAIT_MILLIS, again, listener);
+                    renew(sentToken, again, listener);
                 } else {
                     listener.ended(status, unseen);
                 }
@@ -115,7 +117,7 @@ final class UpstreamLogin {
     }
 
     /** Starts the call after a new login, or at once if the refused token has already been replaced. */
-    private void renew(@Nullable String refused, long waitMillis, Runnable begin, UpstreamCall.Listener listener) {
+    private void renew(@Nullable String refused, Runnable begin, UpstreamCall.Listener listener) {
         CompletableFuture<Status> login;
         boolean isFirst;
         synchronized (this) {

@@ -27,7 +27,7 @@ class UpstreamLoginTest {
     /** Logins that wait for their answers. */
     private final Queue<Runnable> logins = new ArrayDeque<>();
 
-    private final UpstreamLogin login = new UpstreamLogin(new User("root", "secret"), this::etcd);
+    private final UpstreamLogin login = new UpstreamLogin(new User("root", "secret"), 2_500, this::etcd);
     private final List<UpstreamCall.Listener> listeners = new ArrayList<>();
     private final RangeRows rows = new RangeRows(new BoundedPage(1));
     private int tokens;
@@ -155,20 +155,6 @@ class UpstreamLoginTest {
 
         assertThat(logins).isEmpty();
         assertThat(ends).hasSize(2).endsWith("").first().asString().startsWith("no response to the authentication");
-    }
-
-    /** A stream never uses an earlier token, so a late one would not serve its next attempt. */
-    @Test
-    @Timeout(60)
-    void aStreamWaitsForASlowLogin() throws InterruptedException {
-        call(false);
-        call(true);
-        while (ends.isEmpty()) {
-            Thread.sleep(10);
-        }
-        logins.remove().run();
-
-        assertThat(ends).hasSize(2).endsWith("");
     }
 
     @Test

@@ -12,6 +12,8 @@ import io.garboard.etcd.rpc.AuthenticateResponse;
 import io.garboard.etcd.rpc.ResponseHeader;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 
@@ -42,6 +44,14 @@ public final class FakeMember implements Member {
     public volatile List<AlarmMember> raised = List.of();
 
     private final HeapBudget heap = new HeapBudget(Runtime.getRuntime().maxMemory());
+
+    /** From now on, a proxy needs a token for its own requests, and a login takes four seconds. */
+    public void logInSlowly() {
+        requiresToken = true;
+        authenticate = callback -> CompletableFuture.delayedExecutor(4, TimeUnit.SECONDS)
+                .execute(() -> callback.succeed(
+                        AuthenticateResponse.newBuilder().setToken("token").build()));
+    }
 
     boolean lacksToken(RequestContext context) {
         return requiresToken && context.credentials().token() == null;
