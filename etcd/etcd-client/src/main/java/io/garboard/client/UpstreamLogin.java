@@ -8,7 +8,9 @@ import io.garboard.etcd.rpc.AuthGrpc;
 import io.garboard.etcd.rpc.AuthenticateRequest;
 import io.garboard.etcd.rpc.AuthenticateResponse;
 import io.grpc.Status;
+import java.util.ArrayList;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -43,12 +45,12 @@ final class UpstreamLogin {
     private final long waitMillis;
     private final Status noResponse;
 
-    /** The outcome of the latest login. Replaced only under this object's lock. */
-    private volatile CompletableFuture<Status> latest = CompletableFuture.completedFuture(Status.OK);
+    /** What waits for the login in progress, in the order of arrival; empty if there is no login. */
+    private final List<Consumer<Status>> waiting = new ArrayList<>();
 
     private volatile @Nullable String token;
 
-    /** @param waitMillis how long a call waits for a login. The login goes on, and its token serves the next call. */
+    /** @param waitMillis how long after its start a call stops waiting for a login, whose token then serves the next */
     UpstreamLogin(User user, long waitMillis, Target cluster) {
         this.user = user;
         this.waitMillis = waitMillis;
@@ -57,32 +59,49 @@ final class UpstreamLogin {
     }
 
     void call(Opening opening, UpstreamCall.Listener listener, Consumer<UpstreamCall> opened) {
+        long deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(waitMillis);
         Runnable begin = () -> cluster.call(opening.withToken(token), listener, opened);
+        String sentToken = token;
+        Runnable afterLogin = () -> renew(sentToken, until(deadlineNanos, begin, listener));
         if (opening.last()) {
-            String sentToken = token;
-            cluster.call(opening.withToken(sentToken), retrying(sentToken, begin, listener), opened);
+            cluster.call(opening.withToken(sentToken), retrying(afterLogin, listener), opened);
         } else {
             // Log in first: a watch with a bad token gets an error response, not a failed call that could be retried.
-            renew(token, begin, listener);
+            afterLogin.run();
         }
     }
 
     /** Runs the action now if no login is in progress, and otherwise only if that login fails. */
     void unlessLoginSucceeds(Runnable action) {
-        CompletableFuture<Status> login = latest;
-        if (login.isDone()) {
-            action.run();
-            return;
-        }
-        var _ = login.thenAccept(status -> {
-            if (!status.isOk()) {
-                action.run();
+        synchronized (waiting) {
+            if (!waiting.isEmpty()) {
+                waiting.add(status -> {
+                    if (!status.isOk()) {
+                        action.run();
+                    }
+                });
+                return;
             }
-        });
+        }
+        action.run();
+    }
+
+    /** Returns what starts a call after a login. Past the deadline it fails the call, whose caller may have given up. */
+    private Consumer<Status> until(long deadlineNanos, Runnable begin, UpstreamCall.Listener listener) {
+        CompletableFuture<Status> login = new CompletableFuture<>();
+        var _ = login.completeOnTimeout(noResponse, deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS)
+                .thenAccept(status -> {
+                    if (status.isOk()) {
+                        begin.run();
+                    } else {
+                        listener.ended(status, false);
+                    }
+                });
+        return status -> login.complete(System.nanoTime() - deadlineNanos < 0 ? status : noResponse);
     }
 
     /** Returns a listener that logs in and retries the call once if its token is rejected. */
-    private UpstreamCall.Listener retrying(@Nullable String sentToken, Runnable again, UpstreamCall.Listener listener) {
+    private UpstreamCall.Listener retrying(Runnable afterLogin, UpstreamCall.Listener listener) {
         return new UpstreamCall.Listener() {
             @Override
             public void message(byte[] message) {
@@ -108,7 +127,7 @@ final class UpstreamLogin {
             public void ended(Status status, boolean unseen) {
                 if (!status.isOk()
                         && TOKEN_ERRORS.contains(UpstreamFailure.of(status).error())) {
-                    renew(sentToken, again, listener);
+                    afterLogin.run();
                 } else {
                     listener.ended(status, unseen);
                 }
@@ -117,36 +136,24 @@ final class UpstreamLogin {
     }
 
     /** Starts the call after a new login, or at once if the refused token has already been replaced. */
-    private void renew(@Nullable String refused, Runnable begin, UpstreamCall.Listener listener) {
-        CompletableFuture<Status> login;
+    private void renew(@Nullable String refused, Consumer<Status> call) {
+        boolean isRefused;
         boolean isFirst;
-        synchronized (this) {
-            boolean isRefused = Objects.equals(refused, token);
-            isFirst = isRefused && latest.isDone();
-            if (isFirst) {
-                latest = new CompletableFuture<>();
+        synchronized (waiting) {
+            isRefused = Objects.equals(refused, token);
+            isFirst = isRefused && waiting.isEmpty();
+            if (isRefused) {
+                waiting.add(call);
             }
-            login = isRefused ? latest : null;
         }
-        if (login == null) {
-            begin.run();
-            return;
-        }
-        var _ = login.copy()
-                .completeOnTimeout(noResponse, waitMillis, TimeUnit.MILLISECONDS)
-                .thenAccept(status -> {
-                    if (status.isOk()) {
-                        begin.run();
-                    } else {
-                        listener.ended(status, false);
-                    }
-                });
         if (isFirst) {
-            authenticate(login);
+            authenticate();
+        } else if (!isRefused) {
+            call.accept(Status.OK);
         }
     }
 
-    private void authenticate(CompletableFuture<Status> outcome) {
+    private void authenticate() {
         var _ = UnaryCall.ask(
                         (opening, listener) -> cluster.call(opening.withToken(null), listener, _ -> {}),
                         AUTHENTICATE,
@@ -154,9 +161,18 @@ final class UpstreamLogin {
                         TIMEOUT_MILLIS)
                 .orTimeout(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
                 .whenComplete((response, failure) -> {
-                    token = response == null ? null : response.getToken();
-                    outcome.complete(failure == null ? Status.OK : statusOf(failure));
+                    Status status = failure == null ? Status.OK : statusOf(failure);
+                    ready(response == null ? null : response.getToken()).forEach(call -> call.accept(status));
                 });
+    }
+
+    private List<Consumer<Status>> ready(@Nullable String next) {
+        synchronized (waiting) {
+            token = next;
+            List<Consumer<Status>> ready = List.copyOf(waiting);
+            waiting.clear();
+            return ready;
+        }
     }
 
     private Status statusOf(Throwable failure) {

@@ -21,22 +21,29 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** The user of a proxy, in front of an etcd that takes the newest token alone. */
+@Timeout(60)
 class UpstreamLoginTest {
+
+    private static final long WAIT_MILLIS = 2_500;
 
     private final List<String> ends = new CopyOnWriteArrayList<>();
     /** Logins that wait for their answers. */
     private final Queue<Runnable> logins = new ArrayDeque<>();
 
-    private final UpstreamLogin login = new UpstreamLogin(new User("root", "secret"), 2_500, this::etcd);
+    private final UpstreamLogin login = new UpstreamLogin(new User("root", "secret"), WAIT_MILLIS, this::etcd);
     private final List<UpstreamCall.Listener> listeners = new ArrayList<>();
     private final RangeRows rows = new RangeRows(new BoundedPage(1));
     private int tokens;
+    private boolean isSilent;
     private String password = "secret";
 
     /** Answers as an etcd with authentication on. */
     private void etcd(Opening opening, UpstreamCall.Listener listener, Consumer<UpstreamCall> opened) {
         assertThat(opening.own()).isFalse();
         listeners.add(listener);
+        if (isSilent) {
+            return;
+        }
         if (opening.request() instanceof AuthenticateRequest request) {
             logins.add(() -> {
                 if (request.getPassword().equals(password)) {
@@ -68,6 +75,10 @@ class UpstreamLoginTest {
     }
 
     private void call(boolean last) {
+        call(last, ends::add);
+    }
+
+    private void call(boolean last, Consumer<String> ended) {
         Opening opening = new Opening(
                 UpstreamMonitor.STATUS.descriptor(),
                 null,
@@ -93,7 +104,7 @@ class UpstreamLoginTest {
 
                     @Override
                     public void ended(Status status, boolean unseen) {
-                        ends.add(status.isOk() ? "" : String.valueOf(status.getDescription()));
+                        ended.accept(status.isOk() ? "" : String.valueOf(status.getDescription()));
                     }
                 },
                 _ -> {});
@@ -144,17 +155,43 @@ class UpstreamLoginTest {
 
     /** Its callers must not take a member that is slow to log in for a silent one. */
     @Test
-    @Timeout(60)
     void aCallFailsBeforeASlowLoginWhoseTokenServesTheNext() throws InterruptedException {
         call(true);
-        while (ends.isEmpty()) {
-            Thread.sleep(10);
-        }
+        awaitAnEnd();
         logins.remove().run();
         call(true);
 
         assertThat(logins).isEmpty();
         assertThat(ends).hasSize(2).endsWith("").first().asString().startsWith("no response to the authentication");
+    }
+
+    /** A migration pipelines transactions that depend on each other. */
+    @Test
+    void callsAreRepeatedInTheirOrder() {
+        List.of("a", "b", "c").forEach(name -> call(true, _ -> ends.add(name)));
+        logins.remove().run();
+
+        assertThat(ends).containsExactly("a", "b", "c");
+    }
+
+    /** Its caller may have given up, and undone it. */
+    @Test
+    void aCallThatIsRefusedLateIsNotRepeated() throws InterruptedException {
+        isSilent = true;
+        call(true);
+        isSilent = false;
+        Thread.sleep(WAIT_MILLIS + 1);
+        refuse(listeners.getFirst(), EtcdError.USER_EMPTY);
+        logins.remove().run();
+        awaitAnEnd();
+
+        assertThat(ends).singleElement().asString().startsWith("no response to the authentication");
+    }
+
+    private void awaitAnEnd() throws InterruptedException {
+        while (ends.isEmpty()) {
+            Thread.sleep(10);
+        }
     }
 
     @Test
