@@ -238,12 +238,14 @@ class WitnessTest {
 
     @Test
     void aMemberThatIsStoppingDoesNotClaim() {
+        long term = two.core().term();
         two.core().witness().stopping();
         store.awayFor.add(1L);
         cluster.cutOff(1);
         run(100);
 
         assertThat(store.claims).isZero();
+        assertThat(two.core().term()).as("a claim begins with a new term").isEqualTo(term);
     }
 
     @Test
