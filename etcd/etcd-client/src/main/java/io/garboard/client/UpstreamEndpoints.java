@@ -103,7 +103,10 @@ public final class UpstreamEndpoints {
         }
     }
 
-    /** Moves on from an endpoint that has failed a {@link #read}. A slow login is awaited, which leaving would abort. */
+    /**
+     * Moves on from an endpoint that has failed a {@link #read}, without blocking. Leaving would abort a login in
+     * progress, so that happens only once the login has failed.
+     */
     public void tryNext(int from, String why) {
         Runnable leave = () -> change(from, (from + 1) % urls.size(), why);
         if (login == null) {

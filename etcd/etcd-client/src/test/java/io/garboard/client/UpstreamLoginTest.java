@@ -24,13 +24,14 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(60)
 class UpstreamLoginTest {
 
-    private static final long WAIT_MILLIS = 2_500;
+    private static final User ROOT = new User("root", "secret");
+    private static final long SHORT_WAIT_MILLIS = 10;
 
     private final List<String> ends = new CopyOnWriteArrayList<>();
     /** Logins that wait for their answers. */
     private final Queue<Runnable> logins = new ArrayDeque<>();
 
-    private final UpstreamLogin login = new UpstreamLogin(new User("root", "secret"), WAIT_MILLIS, this::etcd);
+    private UpstreamLogin login = new UpstreamLogin(ROOT, UpstreamLogin.TIMEOUT_MILLIS, this::etcd);
     private final List<UpstreamCall.Listener> listeners = new ArrayList<>();
     private final RangeRows rows = new RangeRows(new BoundedPage(1));
     private int tokens;
@@ -156,6 +157,7 @@ class UpstreamLoginTest {
     /** Its callers must not take a member that is slow to log in for a silent one. */
     @Test
     void aCallFailsBeforeASlowLoginWhoseTokenServesTheNext() throws InterruptedException {
+        login = new UpstreamLogin(ROOT, SHORT_WAIT_MILLIS, this::etcd);
         call(true);
         awaitAnEnd();
         logins.remove().run();
@@ -177,10 +179,11 @@ class UpstreamLoginTest {
     /** Its caller may have given up, and undone it. */
     @Test
     void aCallThatIsRefusedLateIsNotRepeated() throws InterruptedException {
+        login = new UpstreamLogin(ROOT, SHORT_WAIT_MILLIS, this::etcd);
         isSilent = true;
         call(true);
         isSilent = false;
-        Thread.sleep(WAIT_MILLIS + 1);
+        Thread.sleep(SHORT_WAIT_MILLIS + 1);
         refuse(listeners.getFirst(), EtcdError.USER_EMPTY);
         logins.remove().run();
         awaitAnEnd();
